@@ -53,7 +53,7 @@ struct ObjectWriter: Sendable {
     var context = PlanContext(
       now: Machine.wallTime(), random: PRNG(seed: Machine.randomUInt64()))
     let transaction = try registry.transaction(
-      for: Step([intent]), in: view, context: &context)
+      for: WriteStep([intent]), in: view, context: &context)
     let response = try await client.txn(transaction.txnRequest(eventLease: 0))
     guard response.succeeded else {
       throw BenchError.checkFailed("the store rejected the write \(intent)")

@@ -194,7 +194,7 @@ enum RegistryBench {
     _ intent: WriteIntent, _ context: inout PlanContext
   ) -> ObjectTransaction {
     do {
-      return try registry.transaction(for: Step([intent]), in: view, context: &context)
+      return try registry.transaction(for: WriteStep([intent]), in: view, context: &context)
     } catch {
       preconditionFailure("\(error)")
     }

@@ -26,14 +26,17 @@ import Testing
     return cache.handle(list: .range(page), now: Instant(nanoseconds: 0), random: &random)
   }
 
-  private mutating func firstPage(_ maps: [KeyValue], at revision: Int64) throws -> ListedPage {
+  private mutating func firstPage(_ maps: [KeyValue], at revision: Int64) throws
+    -> UndecodedListPage
+  {
     guard case .list(_, let page?) = deliverPage(maps, at: revision, more: true) else {
       throw NoPage()
     }
     return page
   }
 
-  private mutating func lastPage(_ maps: [KeyValue], at revision: Int64) throws -> ListedPage {
+  private mutating func lastPage(_ maps: [KeyValue], at revision: Int64) throws -> UndecodedListPage
+  {
     guard case .decodeObjects(let page) = deliverPage(maps, at: revision) else { throw NoPage() }
     return page
   }

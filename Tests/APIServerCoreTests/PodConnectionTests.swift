@@ -24,7 +24,7 @@ import Testing
   }
 
   private func forwarded(_ path: String, as user: ClientCertificate = .administrator)
-    -> AgentRequest?
+    -> NodeAgentRequest?
   {
     var fields = handshake
     fields.append("cookie", "secret")

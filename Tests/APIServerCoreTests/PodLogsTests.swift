@@ -72,7 +72,7 @@ import Testing
     #expect(created.code == 201, "\(created.json.text())")
   }
 
-  private func forwarded(_ pod: String, _ query: String = "") -> AgentRequest? {
+  private func forwarded(_ pod: String, _ query: String = "") -> NodeAgentRequest? {
     let id = harness.begin("GET", "/api/v1/namespaces/w/pods/\(pod)/log\(query)")
     harness.runUntilIdle()
     return harness.server.forwarded[id]
@@ -86,7 +86,7 @@ import Testing
   @Test func `a log request is forwarded to the agent of the pod's node`() {
     #expect(
       forwarded("one")
-        == AgentRequest(
+        == NodeAgentRequest(
           node: "n1", address: "10.0.0.7", port: 41_001, method: "GET",
           target: "/containerLogs/w/one/main"))
     #expect(forwarded("two", "?container=b")?.target == "/containerLogs/w/two/b")

@@ -61,7 +61,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     let value = Bytes("{\"metadata\":{\"name\":\"m\"},\"data\":{\"k\":\"\(data)\"}}")
     func wasCached(_ number: Int, _ value: Bytes) -> Bool? {
       let key = ObjectKey(.configMap, namespace: "w", name: "m\(number)")
-      return cache.message(of: ObjectState(key, value, revision: 1), as: .configMap, format)?
+      return cache.message(of: ObjectAtRevision(key, value, revision: 1), as: .configMap, format)?
         .wasCached
     }
     for number in 0..<40 { #expect(wasCached(number, value) == false) }

@@ -12,7 +12,7 @@ import Testing
   private var disconnected: [String] = []
   private var wakeAt: Instant?
 
-  private static let measured = UsageCollector.Outcome.measured(
+  private static let measured = UsageCollector.NodeFetchResult.measured(
     NodeUsage(
       window: UsageWindow(end: WallTime(milliseconds: 0), length: .zero), total: .zero, pods: []))
 
@@ -35,7 +35,7 @@ import Testing
   private func request(_ id: UInt64, _ nodes: [String]) -> UsageCollector.Event {
     .requested(
       RequestID(id),
-      nodes.map { AgentRequest(node: $0, address: "", port: 1, method: "GET", target: "") })
+      nodes.map { NodeAgentRequest(node: $0, address: "", port: 1, method: "GET", target: "") })
   }
 
   @Test func `each agent is queried once for all waiting requests, and the collector goes idle`() {

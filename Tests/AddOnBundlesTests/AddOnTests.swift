@@ -6,12 +6,12 @@ import Testing
 
 @Suite struct `Enabling an add-on` {
   private let addOn = AddOn.registry
-  private let service = ObjectAddress("v1", "Service", namespace: "a", name: "web")
-  private let definition = ObjectAddress(
+  private let service = APIObjectReference("v1", "Service", namespace: "a", name: "web")
+  private let definition = APIObjectReference(
     "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "fishes.example.com")
   private var record = AddOnRecord(.registry, host: "")
 
-  private func plan(live: [ObjectAddress: JSONValue] = [:]) throws -> AddOnEnablePlan {
+  private func plan(live: [APIObjectReference: JSONValue] = [:]) throws -> AddOnEnablePlan {
     let bundle = AddOnBundle(objects: [definition.makeObject(), service.makeObject()])
     return try AddOnEnablePlan(addOn, bundle: bundle, record: record, live: live)
   }
@@ -25,13 +25,13 @@ import Testing
 
   @Test func `an object of another add-on is not taken over`() {
     #expect(throws: AddOnError.nameConflict([service])) {
-      try plan(live: [service: service.makeObject().labelled(for: "other")])
+      try plan(live: [service: service.makeObject().withAddOnLabel(for: "other")])
     }
   }
 
   @Test mutating func `an add-on lists an obsolete object until it is pruned`() throws {
-    let old = ObjectAddress("v1", "ConfigMap", namespace: "a", name: "web")
-    let moved = ObjectAddress(
+    let old = APIObjectReference("v1", "ConfigMap", namespace: "a", name: "web")
+    let moved = APIObjectReference(
       "apiextensions.k8s.io/v1beta1", definition.kind, name: definition.name)
     record.objects = [moved, old, service]
     let plan = try plan()

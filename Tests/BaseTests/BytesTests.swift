@@ -40,15 +40,17 @@ import Testing
   @Test func `the plain ASCII prefix ends at a non-ASCII byte or one that JSON escapes`() {
     for length in 0..<20 {
       let plain = [UInt8](repeating: UInt8(ascii: "a"), count: length)
-      #expect(plain.plainTextEnd(from: 0) == length)
+      #expect(plain.endOfUnescapedASCII(from: 0) == length)
       for offset in 0..<length {
         for byte in UInt8.min...UInt8.max {
           let ends = byte < 0x20 || byte >= 0x80 || byte == 0x22 || byte == 0x5C
           var text = plain
           text[offset] = byte
           let expected = ends ? offset : length
-          if text.plainTextEnd(from: 0) != expected { Issue.record("\(byte) at \(offset)") }
-          if text.plainTextEnd(from: offset + 1) != length { Issue.record("behind \(offset)") }
+          if text.endOfUnescapedASCII(from: 0) != expected { Issue.record("\(byte) at \(offset)") }
+          if text.endOfUnescapedASCII(from: offset + 1) != length {
+            Issue.record("behind \(offset)")
+          }
         }
       }
     }

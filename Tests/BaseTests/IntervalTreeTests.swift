@@ -36,7 +36,7 @@ import Testing
       }
       let probe = Key(&random)
       var found: [Int] = []
-      tree.collect(containing: probe.bytes, into: &found)
+      tree.collectPayloads(containing: probe.bytes, into: &found)
       var expected: [Int] = []
       for entry in list where entry.start.rank <= probe.rank {
         if probe.rank < entry.end?.rank ?? .max { expected.append(entry.payload) }

@@ -14,7 +14,7 @@ import Testing
 
   @Test func `canonically equivalent strings are not equal as bytes`() {
     let spellings = ["K", "\u{212A}", "a\u{323}\u{307}", "a\u{307}\u{323}"]
-    #expect(Set(spellings.map { ExactString($0) }).count == 4)
+    #expect(Set(spellings.map { ByteComparedString($0) }).count == 4)
     #expect(!["Kim"].contains(exactly: "\u{212A}im"))
   }
 

@@ -31,7 +31,7 @@ import Testing
     let nodes = NodeResourceSummary.summaries(
       of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
     #expect(
-      NodeResourcePool(nodes: nodes)[.cpu]
+      NodeResourceAggregator(nodes: nodes)[.cpu]
         == ResourceTotals(total: 3000, requested: .max, used: nil, free: 2000))
   }
 
@@ -43,10 +43,10 @@ import Testing
     let nodes = [
       node("a", cpu: "4", boot: "x"), node("b", cpu: "4", boot: "x"), node("c", cpu: "2"),
     ]
-    let pool = NodeResourcePool(
+    let pool = NodeResourceAggregator(
       nodes: NodeResourceSummary.summaries(of: nodes, pods: [], measured: measured))
     #expect(pool[.cpu] == ResourceTotals(total: 10_000, requested: 0, used: 2000, free: 10_000))
-    #expect(pool.physicalTotal(.cpu) == 6000 && pool.physicalTotal(.pods) == 30)
+    #expect(pool.totalCountingHostsOnce(.cpu) == 6000 && pool.totalCountingHostsOnce(.pods) == 30)
     #expect(pool.sharedHosts == [["a", "b"]])
   }
 

@@ -30,8 +30,11 @@ import Testing
   @Test func `list elements are matched by name, and a new order is a change`() {
     let old = environment(["A": 1, "B": 2])
     #expect(
-      FieldChange.all(from: old, to: environment(["A": 1, "B": 3])).map(\.path) == ["env[B].value"])
-    #expect(FieldChange.all(from: old, to: environment(["B": 2, "A": 1])).map(\.path) == ["env"])
+      FieldChange.allChanges(from: old, to: environment(["A": 1, "B": 3])).map(\.path) == [
+        "env[B].value"
+      ])
+    #expect(
+      FieldChange.allChanges(from: old, to: environment(["B": 2, "A": 1])).map(\.path) == ["env"])
   }
 
   @Test(arguments: [
@@ -47,13 +50,13 @@ import Testing
     text: String, plural: String, counts: Bool
   ) {
     let digests = ["1", "2"].map {
-      HistoryDigest.contentHash(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
+      ObjectContentHashes.contentHash(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
     }
     #expect((digests[0] != digests[1]) == counts)
   }
 
   @Test func `a revert restores a removed element at its position, and keeps a later one`() {
-    var reversal = FieldReversal()
+    var reversal = FieldChangeReverter()
     let result = reversal.revert(
       environment(["A": 1, "C": 3, "D": 4]), from: environment(["A": 1, "C": 3]),
       to: environment(["A": 1, "B": 2, "C": 3]))
@@ -62,7 +65,7 @@ import Testing
   }
 
   @Test func `reverting an added element that changed later is a conflict, and removes it`() {
-    var reversal = FieldReversal()
+    var reversal = FieldChangeReverter()
     let result = reversal.revert(
       environment(["A": 1, "B": 9]), from: environment(["A": 1, "B": 2]), to: environment(["A": 1]))
     #expect(result == environment(["A": 1]))
@@ -73,7 +76,7 @@ import Testing
     var generator = PRNG(seed: 1)
     for _ in 0..<2000 {
       let (old, new) = (random(&generator, depth: 1), random(&generator, depth: 1))
-      #expect(FieldChange.all(from: old, to: new).isEmpty == (old == new))
+      #expect(FieldChange.allChanges(from: old, to: new).isEmpty == (old == new))
     }
   }
 
@@ -83,11 +86,11 @@ import Testing
       let before = random(&generator)
       let after = JSONMergePatch.apply(random(&generator, depth: 1), to: before)
       let current = JSONMergePatch.apply(random(&generator, depth: 1), to: after)
-      var reversal = FieldReversal()
+      var reversal = FieldChangeReverter()
       let result = reversal.revert(current, from: after, to: before)
       guard reversal.overwritten.isEmpty else { continue }
-      let later = FieldChange.all(from: after, to: current).filter { $0.new?.int64 != nil }
-      let lost = FieldChange.all(from: current, to: result).map(\.path)
+      let later = FieldChange.allChanges(from: after, to: current).filter { $0.new?.int64 != nil }
+      let lost = FieldChange.allChanges(from: current, to: result).map(\.path)
       #expect(Set(later.map(\.path)).isDisjoint(with: lost))
       checked += later.count
     }
@@ -98,7 +101,7 @@ import Testing
     var generator = PRNG(seed: 3)
     for _ in 0..<1000 {
       let (before, after) = (random(&generator), random(&generator))
-      var reversal = FieldReversal()
+      var reversal = FieldChangeReverter()
       #expect(reversal.revert(after, from: after, to: before) == before)
       #expect(reversal.overwritten.isEmpty)
     }
@@ -114,7 +117,7 @@ import Testing
       }
       let (before, after, current) = (versions[0], versions[1], versions[2])
       let nested = versions.map { object(["spec": .object($0)]) }
-      var reversal = FieldReversal()
+      var reversal = FieldChangeReverter()
       let result = reversal.revert(nested[2], from: nested[1], to: nested[0])
       for name in names {
         let wasChanged = before[name] != after[name]
@@ -129,21 +132,22 @@ import Testing
     var generator = PRNG(seed: 5)
     for _ in 0..<1000 {
       let (old, new) = (random(&generator), random(&generator))
-      let swapped = FieldChange.all(from: new, to: old).map {
+      let swapped = FieldChange.allChanges(from: new, to: old).map {
         FieldChange(path: $0.path, old: $0.new, new: $0.old)
       }
-      #expect(Set(FieldChange.all(from: old, to: new)) == Set(swapped))
+      #expect(Set(FieldChange.allChanges(from: old, to: new)) == Set(swapped))
       #expect(Set(swapped.map(\.path)).count == swapped.count)
     }
   }
 
   @Test func `a name with a dot is quoted, so that it differs from a nested field`() {
-    let changes = FieldChange.all(from: nil, to: object(["data": ["a.b": 1, "a": ["b": 2]]]))
+    let changes = FieldChange.allChanges(
+      from: nil, to: object(["data": ["a.b": 1, "a": ["b": 2]]]))
     #expect(changes.map(\.path) == [#"data["a.b"]"#, "data.a.b"])
   }
 
   @Test func `a list with repeated names is compared as a whole`() {
-    let changes = FieldChange.all(
+    let changes = FieldChange.allChanges(
       from: environment(["A": 1, "A": 2]), to: environment(["A": 1, "A": 3]))
     #expect(changes.map(\.path) == ["env"])
   }
@@ -157,7 +161,9 @@ import Testing
       return object(["metadata": metadata, "spec": ["replicas": number], "status": ["n": number]])
     }
     #expect(
-      FieldChange.declaredChanges(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"]
+      FieldChange.desiredStateChanges(from: version(1), to: version(2)).map(\.path) == [
+        "spec.replicas"
+      ]
     )
   }
 
@@ -166,7 +172,7 @@ import Testing
       "data": ["a": "sesame"], "type": "Opaque",
       "metadata": ["annotations": ["copy": "sesame"], "labels": ["app": "web"]],
     ]
-    let changes = FieldChange.all(from: nil, to: object(secret))
+    let changes = FieldChange.allChanges(from: nil, to: object(secret))
     #expect(
       changes.map { $0.json(of: .secret)["to"] } == ["(hidden)", "Opaque", "(hidden)", "web"])
     #expect(changes.first?.json(of: .configMap)["to"] == "sesame")

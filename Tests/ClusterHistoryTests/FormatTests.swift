@@ -44,7 +44,7 @@ import Testing
     var written = HistoryManifest(keyName: "ab")
     written.setGaps(
       common: common, horizons: ["a": gap(.expired, 0, 50), "old": gap(.expired, 0, 5)])
-    let manifest = try #require(HistoryManifest.decoded(written.encoded))
+    let manifest = try #require(HistoryManifest.decode(written.encoded))
     #expect(manifest.gaps == [gap(.expired, 0, 50), gap(.missed, 60, 70)])
     #expect(manifest.gaps(in: "a") == manifest.gaps)
     #expect(manifest.gaps(in: "b") == common && manifest.gaps(in: "old") == common)
@@ -57,7 +57,7 @@ import Testing
     let expected = HistoryManifest(
       keyName: "ab", revision: 9, time: WallTime(milliseconds: 5),
       segments: [.init(number: 3, length: 20)])
-    #expect(HistoryManifest.decoded(file) == expected)
-    #expect(damaged(file).compactMap(HistoryManifest.decoded).isEmpty)
+    #expect(HistoryManifest.decode(file) == expected)
+    #expect(damaged(file).compactMap(HistoryManifest.decode).isEmpty)
   }
 }

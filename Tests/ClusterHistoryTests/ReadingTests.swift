@@ -20,8 +20,9 @@ import Testing
   }
 
   func value(at point: String) throws -> JSONValue? {
-    try history.reader("objects", "\(byName)&at=\(point)").objects()["items"]?[0]?["content"]?[
-      "data"]?["x"]
+    try history.reader("objects", "\(byName)&at=\(point)").objectsAtRevisionJSON()["items"]?[0]?[
+      "content"]?[
+        "data"]?["x"]
   }
 
   func errorCode(at point: String) -> Int? {
@@ -49,7 +50,7 @@ import Testing
     try history.log.finishList(of: [key], at: end, now: history.now)
     #expect(try value(at: "\(start)") == "1" && value(at: "\(end)") == "3")
     #expect(errorCode(at: "\(missed)") == 410 && errorCode(at: "5m") == 410)
-    let changes = try history.reader("changes", byName).changes()
+    let changes = try history.reader("changes", byName).changesJSON()
     #expect(changes["gaps"]?.array?.map { $0["cause"] } == ["missed"])
     #expect(changes["items"]?.array?.map { $0["user"] } == ["", "alice"])
   }
@@ -60,7 +61,8 @@ import Testing
     var (listed, until): ([Int64?], Int64?) = ([], history.revision)
     for _ in 0..<7 {
       guard let end = until else { break }
-      let page = try history.reader("changes", "\(byName)&limit=\(limit)&until=\(end)").changes()
+      let page = try history.reader("changes", "\(byName)&limit=\(limit)&until=\(end)")
+        .changesJSON()
       listed += page["items"]?.array?.map { $0["revision"]?.int64 } ?? []
       until = page["next"]?.int64
     }
@@ -73,8 +75,8 @@ import Testing
     set("1")
     history.patch(.configMap, "b", [:])
     try history.delete(.configMap, "b")
-    #expect(try history.reader("diff", "from=\(start)").diff()["items"] == [])
-    let fields = try history.reader("diff", "from=\(middle)").diff()["items"]?[0]?["fields"]
+    #expect(try history.reader("diff", "from=\(start)").diffJSON()["items"] == [])
+    let fields = try history.reader("diff", "from=\(middle)").diffJSON()["items"]?[0]?["fields"]
     #expect(fields == [["path": "data.x", "from": "2", "to": "1"]])
   }
 
@@ -83,7 +85,7 @@ import Testing
     set("1")
     history.patch(.secret, "s", [:])
     history.forbiddenResource = "configmaps"
-    let items = try history.reader("changes", query).changes()["items"]?.array
+    let items = try history.reader("changes", query).changesJSON()["items"]?.array
     #expect(items?.map { $0["name"] } == ["s"] && errorCode(at: "now") == 403)
   }
 }

@@ -4,7 +4,7 @@ import KubeClientCore
 import Testing
 
 @Suite struct ObjectCacheTests {
-  private let pods = FollowedCollection("v1", "Pod", label: "ours")
+  private let pods = WatchedCollection("v1", "Pod", label: "ours")
   private var cache = ControllerCache()
 
   init() { cache.apply(.listed([]), to: pods) }

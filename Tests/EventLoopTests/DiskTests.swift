@@ -37,7 +37,7 @@ import Testing
   /// Submits the operations and waits for the outcome.
   private func run(_ operations: [DiskOperation]) -> DiskError? {
     let token = UInt64(outcomes.list.count)
-    disk.submit(operations, token: DiskToken(token))
+    disk.submit(operations, token: DiskRequestID(token))
     let hasCompleted = loop.run(atMost: .seconds(10)) { self.outcomes.list.count > token }
     #expect(hasCompleted)
     #expect(outcomes.list.last?.token == token)
@@ -112,7 +112,7 @@ import Testing
     for number in 1...500 {
       let byte = Bytes([UInt8(truncatingIfNeeded: number)])
       disk.submit(
-        [.write("a", offset: UInt64(number), byte)], token: DiskToken(UInt64(number)))
+        [.write("a", offset: UInt64(number), byte)], token: DiskRequestID(UInt64(number)))
     }
     #expect(loop.run(atMost: .seconds(10)) { self.outcomes.list.count == 501 })
     #expect(outcomes.list.map(\.token) == Array(0...500))

@@ -23,7 +23,7 @@ import Testing
     let deadline = Instant(nanoseconds: 5)
     for number in 0..<100 { _ = queue.add(deadline) { fired.append(number) } }
     fired = []
-    while let body = queue.popDue(deadline) { body.run() }
+    while let body = queue.popDueCallback(deadline) { body.run() }
     #expect(fired == Array(0..<100))
   }
 
@@ -55,7 +55,7 @@ import Testing
     #expect(queue.entryCount <= 65)
     let next = queue.nextDeadline
     #expect(next == Instant(nanoseconds: 1_000_000))
-    queue.popDue(Instant(nanoseconds: 1_000_000))?.run()
+    queue.popDueCallback(Instant(nanoseconds: 1_000_000))?.run()
     #expect(fired == [1])
     let isStillSet = queue.remove(kept)
     #expect(!isStillSet)
@@ -220,7 +220,7 @@ import Testing
     var results: [Int] = []
     var wrongThreads = 0
     for number in 0..<200 {
-      loop.offload(to: pool) {
+      loop.runInBackground(to: pool) {
         (number * 2, loop.isOnLoop)
       } completion: { value, wasOnLoop in
         if wasOnLoop || !loop.isOnLoop { wrongThreads += 1 }

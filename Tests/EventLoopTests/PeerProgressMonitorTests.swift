@@ -7,8 +7,8 @@ import Testing
 
   private static func progress(
     _ confirmed: UInt64, inFlight: Int = 0, waiting: Int = 0
-  ) -> PeerProgressMonitor.Progress {
-    PeerProgressMonitor.Progress(
+  ) -> PeerProgressMonitor.SendProgress {
+    PeerProgressMonitor.SendProgress(
       acknowledgedCount: confirmed, inFlightCount: inFlight, unsentCount: waiting)
   }
 

@@ -100,7 +100,7 @@ import Testing
         #expect(text != "https://[::1]:2379/v3/kv/put?a=b#c")
       }
       let timeout = Bytes(mutation.damage(Array("99999999H".utf8)))
-      if let value = GRPCRequest.nanoseconds(timeout: timeout) {
+      if let value = GRPCRequest.parseNanoseconds(timeout: timeout) {
         #expect((2...9).contains(timeout.count), "\(value)")
       }
       let status = GRPCStatus(

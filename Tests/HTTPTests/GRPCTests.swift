@@ -111,7 +111,7 @@ import Testing
   @Test(arguments: [0, 1, 99_999_999, 100_000_000, 5_000_000_001, UInt64.max])
   func `an encoded deadline is never shorter than requested`(nanoseconds: UInt64) throws {
     let text = GRPCRequest.timeoutValue(nanoseconds: nanoseconds)
-    let read = try #require(GRPCRequest.nanoseconds(timeout: text))
+    let read = try #require(GRPCRequest.parseNanoseconds(timeout: text))
     #expect(read >= nanoseconds)
     #expect(Double(read) <= Double(nanoseconds) * 1.01 + 1)
   }

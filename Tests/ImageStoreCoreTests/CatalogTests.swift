@@ -4,14 +4,14 @@ import Testing
 @testable import ImageStoreCore
 
 @Suite struct `The image catalog` {
-  private func image(_ number: UInt8, _ tag: String, secret: String? = nil) -> StoredImage {
-    StoredImage(
+  private func image(_ number: UInt8, _ tag: String, secret: String? = nil) -> ImageCatalogEntry {
+    ImageCatalogEntry(
       repository: "r.io/a", digest: digest(number + 100), tags: ["r.io/a:" + tag],
       manifest: digest(50), id: digest(number), layers: [digest(51)], diffIDs: [digest(52)],
       sizeBytes: 7, isImported: tag == "built", fingerprints: secret.map { [$0] } ?? [])
   }
 
-  private func catalog(_ images: StoredImage...) -> ImageCatalog {
+  private func catalog(_ images: ImageCatalogEntry...) -> ImageCatalog {
     images.reduce(into: ImageCatalog()) { $0.add($1) }
   }
 
@@ -58,7 +58,7 @@ import Testing
 
   @Test func `an image in use is kept even without a minimum idle time`() {
     var catalog = catalog(image(1, "held"), image(2, "new"))
-    var policy = ImageCollectionPolicy()
+    var policy = ImageGCPolicy()
     policy.idleTimeMin = .zero
     let gone = (0..<2).map { _ in
       catalog.evictLeastRecentlyUsed(idleTimes: [digest(2): .zero], policy: policy)?.id

@@ -31,9 +31,11 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
     for _ in 0..<3 { queue.add("a") }
     #expect(queue.dequeue() == nil)
-    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
+    queue.finishProcessing(
+      "a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
     #expect(queue.dequeue() == "a")
-    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
+    queue.finishProcessing(
+      "a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
     #expect(queue.dequeue() == nil)
     #expect(queue.count == 0)
   }
@@ -42,14 +44,14 @@ private func at(_ milliseconds: Int64) -> Instant {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
-    queue.finish(
+    queue.finishProcessing(
       "a", .done(requeueAfter: nil), requirements: [], pause: .milliseconds(50), now: at(0),
       random: &random)
     for name in ["a", "b"] { queue.add(name) }
-    queue.runTimers(at(49))
+    queue.fireDueTimers(at(49))
     #expect([queue.dequeue(), queue.dequeue()] == ["b", nil])
     #expect(queue.nextDue == at(50))
-    queue.runTimers(at(50))
+    queue.fireDueTimers(at(50))
     #expect(queue.dequeue() == "a")
   }
 
@@ -62,11 +64,12 @@ private func at(_ milliseconds: Int64) -> Instant {
       Queue.RequiredRevision(informer: 0, revision: 7),
       Queue.RequiredRevision(informer: 1, revision: 9),
     ]
-    queue.finish("a", .done(requeueAfter: nil), requirements: needs, now: at(0), random: &random)
-    queue.advance(informer: 1, to: 8)
-    queue.advance(informer: 0, to: 7)
+    queue.finishProcessing(
+      "a", .done(requeueAfter: nil), requirements: needs, now: at(0), random: &random)
+    queue.recordProgress(informer: 1, to: 8)
+    queue.recordProgress(informer: 0, to: 7)
     #expect(queue.dequeue() == nil)
-    queue.advance(informer: 1, to: 9)
+    queue.recordProgress(informer: 1, to: 9)
     #expect(queue.dequeue() == "a")
   }
 
@@ -77,12 +80,12 @@ private func at(_ milliseconds: Int64) -> Instant {
     queue.add("a")
     for _ in 0..<20 {
       #expect(queue.dequeue() == "a")
-      queue.finish("a", .failed, requirements: [], now: now, random: &random)
+      queue.finishProcessing("a", .failed, requirements: [], now: now, random: &random)
       guard let due = queue.nextDue else { return #expect(Bool(false), "no timer") }
       delays.append(due - now)
-      queue.runTimers(Instant(nanoseconds: due.nanoseconds - 1))
+      queue.fireDueTimers(Instant(nanoseconds: due.nanoseconds - 1))
       #expect(queue.depth == 0)
-      queue.runTimers(due)
+      queue.fireDueTimers(due)
       now = due
     }
     // 5 ms, doubled for each failure, plus up to 50% jitter.
@@ -100,9 +103,9 @@ private func at(_ milliseconds: Int64) -> Instant {
     for outcome in [Queue.Outcome.failed, .failed, .done(requeueAfter: nil), .failed] {
       queue.add("a")
       _ = queue.dequeue()
-      queue.finish("a", outcome, requirements: [], now: at(0), random: &random)
+      queue.finishProcessing("a", outcome, requirements: [], now: at(0), random: &random)
     }
-    queue.runTimers(at(8))
+    queue.fireDueTimers(at(8))
     #expect(queue.dequeue() == "a")
   }
 
@@ -110,12 +113,13 @@ private func at(_ milliseconds: Int64) -> Instant {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
-    queue.finish("a", .failed, requirements: [], now: at(0), random: &random)
+    queue.finishProcessing("a", .failed, requirements: [], now: at(0), random: &random)
     queue.add("a")
     #expect(queue.dequeue() == "a")
     // The backoff timer is obsolete, because the key was planned.
-    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(1), random: &random)
-    queue.runTimers(at(60_000))
+    queue.finishProcessing(
+      "a", .done(requeueAfter: nil), requirements: [], now: at(1), random: &random)
+    queue.fireDueTimers(at(60_000))
     #expect(queue.dequeue() == nil)
   }
 
@@ -123,16 +127,16 @@ private func at(_ milliseconds: Int64) -> Instant {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
-    queue.finish(
+    queue.finishProcessing(
       "a", .done(requeueAfter: .seconds(5)), requirements: [], now: at(0), random: &random)
     #expect(queue.nextDue == at(5000))
     queue.add("a")
     _ = queue.dequeue()
-    queue.finish(
+    queue.finishProcessing(
       "a", .done(requeueAfter: .seconds(9)), requirements: [], now: at(1000), random: &random)
-    queue.runTimers(at(5000))
+    queue.fireDueTimers(at(5000))
     #expect(queue.dequeue() == nil)
-    queue.runTimers(at(10_000))
+    queue.fireDueTimers(at(10_000))
     #expect(queue.dequeue() == "a")
   }
 }

@@ -26,7 +26,7 @@ import Testing
   {
     var buffer = ByteBuffer()
     while !backup.isFinished {
-      buffer.write(backup.next(bytesMax: 1_000))
+      buffer.write(backup.nextChunk(bytesMax: 1_000))
       try meanwhile()
     }
     let file = buffer.take()

@@ -108,7 +108,7 @@ private let batch = CommandBatch(
       do throws(KVFormatError) {
         let decoded = try CommandBatch(decoding: Bytes(bytes))
         var space = KeySpace()
-        var outcomes = AppliedOutcomes()
+        var outcomes = CommandResults()
         space.apply(
           decoded, respondingTo: NodeID(1), header: ResponseHeader(), into: &outcomes)
       } catch {
@@ -216,7 +216,7 @@ private let batch = CommandBatch(
       for segment in segments where restoration.next != nil { try restoration.addSegment(segment) }
       if restoration.next != nil { return false }
       let store = Store(segmentBytes: 1024)
-      store.space = try restoration.finish()
+      store.space = try restoration.buildKeySpace()
       store.time = 1 << 50
       store.identity = ClientIdentity(commonName: "admin", organizations: ["root"])
       exercise(store)

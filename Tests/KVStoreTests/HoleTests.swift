@@ -19,7 +19,7 @@ import Testing
 
   private func finish() {
     while store.space.isCompacting {
-      store.space.advanceCompaction(bytesMax: 1000, leavesHoles: true)
+      store.space.continueCompaction(bytesMax: 1000, leavesHoles: true)
     }
   }
 
@@ -33,7 +33,7 @@ import Testing
       try restoration.addSegment(#require(bytes))
     }
     let restarted = Store()
-    restarted.space = try restoration.finish()
+    restarted.space = try restoration.buildKeySpace()
     return restarted
   }
 

@@ -67,7 +67,7 @@ private final class MappedCopy: MappedFile {
     let store = try mapped()
     try store.put("key 7", "new")
     _ = try store.compact(store.space.revision)
-    while store.space.isCompacting { store.space.advanceCompaction(bytesMax: 1 << 20) }
+    while store.space.isCompacting { store.space.continueCompaction(bytesMax: 1 << 20) }
     let found = try store.range(Self.every).kvs
     #expect(found.count == 50)
     #expect(found.first { $0.key == "key 7" }?.value == "new")
@@ -152,12 +152,12 @@ private final class MappedCopy: MappedFile {
     case .backup:
       var (backup, parts) = (try store.space.startBackup(identity: nil), [Bytes]())
       while !backup.isFinished, store.space.damagedSegment == nil {
-        parts.append(backup.next(bytesMax: 1 << 20))
+        parts.append(backup.nextChunk(bytesMax: 1 << 20))
       }
       return parts
     case .compact:
       _ = try store.compact(store.space.revision)
-      store.space.advanceCompaction(bytesMax: 1 << 20)
+      store.space.continueCompaction(bytesMax: 1 << 20)
     case .sendToPeer: return store.space.copyOfSegment(store.space.segments[0]) ?? Bytes()
     }
     return try store.range(range)

@@ -110,7 +110,7 @@ private struct ModelRun {
     case 20: congest()
     case 21: if step % 5 == 0 { try restart() }
     default:
-      store.space.advanceCompaction(
+      store.space.continueCompaction(
         bytesMax: 1 << random.randomBelow(12), leavesHoles: random.randomBelow(4) > 0)
     }
     if random.randomBelow(3) > 0 { try pump() }
@@ -340,7 +340,7 @@ private struct ModelRun {
       let segment = store.space.copyOfSegment(id)
       try restoration.addSegment(#require(segment))
     }
-    var restored = try restoration.finish()
+    var restored = try restoration.buildKeySpace()
     let again = restored.makeCheckpoint()
     #expect(again == checkpoint)
     let hashes = (try restored.hash(at: 0), try store.space.hash(at: 0))

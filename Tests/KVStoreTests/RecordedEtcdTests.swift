@@ -66,7 +66,7 @@ private struct Replay: ~Copyable {
     do throws(KVError) {
       if method == "Watch/Watch" { return "= " + (try watch(request)) }
       let response = try execute(method, request)
-      if step % 3 == 0 { space.advanceCompaction(bytesMax: 1) }
+      if step % 3 == 0 { space.continueCompaction(bytesMax: 1) }
       return "= " + response.array.map { Self.hex($0) }.joined()
     } catch {
       return "! \(error.status.code) \(error.status.text)"
@@ -135,7 +135,7 @@ private struct Replay: ~Copyable {
       kind: kind, origin: NodeID(1), request: step, identity: nil, body: body)
     let batch = CommandBatch(
       clusterMilliseconds: 1000, wallTime: WallTime(milliseconds: 0), commands: [command])
-    var outcomes = AppliedOutcomes()
+    var outcomes = CommandResults()
     space.apply(batch, respondingTo: NodeID(1), header: header, into: &outcomes)
     switch outcomes.items[0].result {
     case .response(let range): return outcomes.buffer.bytes[range]

@@ -32,7 +32,7 @@ final class Store {
     } catch {
       preconditionFailure("a batch is not read as it was written: \(error)")
     }
-    var outcomes = AppliedOutcomes()
+    var outcomes = CommandResults()
     space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
     precondition(outcomes.items.count == 1 && outcomes.items[0].request == requests)
     switch outcomes.items[0].result {
@@ -50,7 +50,7 @@ final class Store {
   /// Advances the cluster time, which expires the leases that are due.
   func advanceTime(seconds: UInt64) {
     time += seconds * 1000
-    var outcomes = AppliedOutcomes()
+    var outcomes = CommandResults()
     let batch = CommandBatch(
       clusterMilliseconds: time, wallTime: WallTime(milliseconds: 5), commands: [])
     space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
@@ -105,7 +105,7 @@ final class Store {
   }
 
   func finishCompaction() {
-    while space.isCompacting { space.advanceCompaction(bytesMax: 1) }
+    while space.isCompacting { space.continueCompaction(bytesMax: 1) }
   }
 
   @discardableResult

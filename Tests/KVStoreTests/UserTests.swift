@@ -121,7 +121,7 @@ import Testing
 
   @Test func `users and roles are restored from a checkpoint`() throws {
     let (app, checkpoint) = (client(token: "app"), store.space.makeCheckpoint())
-    store.space = try KeySpaceRestorer(manifest: checkpoint.manifest).finish()
+    store.space = try KeySpaceRestorer(manifest: checkpoint.manifest).buildKeySpace()
     #expect(store.space.tokenSecret == "the-secret")
     #expect([put("/app/k", as: app), put("k", as: app)] == [.ok, .permissionDenied])
     #expect(try store.space.passwordHash(of: "app") == "$2a$app")
@@ -130,7 +130,7 @@ import Testing
   @Test func `users and roles are restored from a backup, which omits the token secret`() throws {
     var writing = try store.space.startBackup(identity: .store)
     var buffer = ByteBuffer()
-    while !writing.isFinished { buffer.write(writing.next(bytesMax: 1_000)) }
+    while !writing.isFinished { buffer.write(writing.nextChunk(bytesMax: 1_000)) }
     let file = buffer.take()
     #expect(!file.text.contains("the-secret"))
     store.space = try KeySpace.restored(

@@ -43,7 +43,7 @@ import Testing
     try Files.replace(path, with: Bytes([UInt8](repeating: 0, count: 64)))
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
     do {
-      let page = try SharedPage(path, count: 64)
+      let page = try SharedFileMapping(path, count: 64)
       page.write("first", at: 0)
       page.write("last", at: 60)
       #expect(try Files.read(path).prefix(5) == "first")
@@ -54,13 +54,13 @@ import Testing
   @Test func `mapping fails on a file system that does not support it`() {
     let path = "/sys/devices/system/cpu/online"
     #expect(throws: Errno.self) { _ = try FileMapping(path) }
-    #expect(throws: Errno.self) { _ = try SharedPage(path, count: 1) }
+    #expect(throws: Errno.self) { _ = try SharedFileMapping(path, count: 1) }
   }
 
   @Test func `mapping fails if the file is too short`() throws {
     let path = "/tmp/keelson-page-\(Machine.processID)-\(Machine.randomUInt64())"
     try Files.replace(path, with: "short")
     defer { #expect(throws: Never.self) { try Files.remove(path) } }
-    #expect(throws: Errno.invalid) { _ = try SharedPage(path, count: 64) }
+    #expect(throws: Errno.invalid) { _ = try SharedFileMapping(path, count: 64) }
   }
 }

@@ -10,9 +10,9 @@ import Testing
     NFTElement(NFTTuple().appending($0).appending(.udp), NFTTuple().appending($0))
   }
 
-  private func layout(port: UInt16 = 53, priority: Int32 = -1) -> NFTLayout {
+  private func layout(port: UInt16 = 53, priority: Int32 = -1) -> NFTTableLayout {
     let rule: NFTRule = [.destinationPort(port), .rewriteDestination(map.key, by: map), .accept]
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [map], chains: [NFTChain("chain", .filter(.input, priority: priority), rules: [rule])])
   }
 
@@ -24,7 +24,7 @@ import Testing
   @Test func `only the differences from the kernel's nftables table are written`() throws {
     let messages = try NetlinkMessage.decodeAll(in: dump)
     let other = layout(port: 54)
-    let cases: [(table: String, wanted: NFTLayout, changes: [NFTChange]?)] = [
+    let cases: [(table: String, wanted: NFTTableLayout, changes: [NFTChange]?)] = [
       ("ours", layout(), []),
       ("ours", other, [.deleteRules(of: "chain"), .addRules(of: other.chains[0])]),
       ("ours", layout(priority: 0), nil),
@@ -32,7 +32,8 @@ import Testing
     ]
     for (table, expected, changes) in cases {
       #expect(
-        try NFTListing(of: table, family: .v4, from: messages).changes(toward: expected) == changes)
+        try NFTTableDump(of: table, family: .v4, from: messages).changes(toward: expected)
+          == changes)
     }
     #expect(try NFTElement.decodeAll(in: messages[messages.count - 2]) == elements)
   }
@@ -52,7 +53,7 @@ import Testing
       bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(256))
       do {
         let messages = try NetlinkMessage.decodeAll(in: Bytes(bytes))
-        _ = try NFTListing(of: "ours", family: .v4, from: messages).changes(toward: layout())
+        _ = try NFTTableDump(of: "ours", family: .v4, from: messages).changes(toward: layout())
         _ = try messages.suffix(2).map(NFTElement.decodeAll)
       } catch {
         rejections += 1

@@ -82,11 +82,11 @@ import Testing
     case 2: return .desiredStateSaved(uid: uid, DesiredPodState(generation: 1, containers: []))
     case 3: return .desiredStateSaveFailed(uid: uid)
     case 5:
-      let outcomes: [ContainerCallResult] = [
+      let outcomes: [ProbeOrHookResult] = [
         .succeeded, .failed(""), .inspected(.exited), .inspected(.waiting),
       ]
-      let purposes: [ContainerCall.Purpose] = [.inspect, .readiness, .liveness, .preStop]
-      let call = ContainerCall(
+      let purposes: [ProbeOrHookCall.Purpose] = [.inspect, .readiness, .liveness, .preStop]
+      let call = ProbeOrHookCall(
         uid: uid, spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: random.randomBelow(3),
         process: ProcessIdentity(pid: 7, startTicks: 9, boot: "b"),
         purpose: purposes[random.randomBelow(4)], action: .sleep(seconds: 0), address: "",

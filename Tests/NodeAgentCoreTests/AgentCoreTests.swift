@@ -470,7 +470,7 @@ import Testing
     }
     pod.handleSupervisorExit(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))
-    pod.observe(
+    pod.recordObservedState(
       ObservedPodState(generation: 1), isSupervisorLockHeld: true, backoff: RestartBackoff(),
       at: moment)
     #expect(state() == .waiting(reason: "ContainerCreating", message: ""))

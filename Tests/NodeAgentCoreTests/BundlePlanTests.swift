@@ -31,7 +31,7 @@ import Testing
     imageVolumes: [String] = []
   ) throws -> OCIBundlePlan {
     var spec = ContainerSpec(name: "c", arguments: ["sh"])
-    spec.oci = OCIContainer(imageName: "i", image: LocalImage(id: "i"))
+    spec.oci = OCIContainer(imageName: "i", image: UnpackedImage(id: "i"))
     spec.oci?.security = try security(containerContext)
     spec.oci?.image.volumes = imageVolumes
     var sandbox = Sandbox(id: "s")
@@ -109,7 +109,7 @@ import Testing
       let names = rules?.flatMap { $0["names"]?.stringElements ?? [] }
       #expect(names == expected)
     }
-    #expect(throws: HostFailure.self) { try SeccompProfile("{}", path: "p") }
+    #expect(throws: HostOperationError.self) { try SeccompProfile("{}", path: "p") }
   }
 
   @Test func `security labels are enforced or rejected on a host with AppArmor or SELinux`() throws
@@ -122,9 +122,9 @@ import Testing
     let process = try plan(appArmorContext, on: hostWithModules).makeContainerProcess()
     #expect(process.ociProcessJSON(["sh"], isTerminal: false)["apparmorProfile"] == "p")
     #expect(try ContainerProcessSettings(decoding: process.encoded) == process)
-    #expect(throws: HostFailure.self) { try plan(appArmorContext).makeContainerProcess() }
+    #expect(throws: HostOperationError.self) { try plan(appArmorContext).makeContainerProcess() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]
-    #expect(throws: HostFailure.self) {
+    #expect(throws: HostOperationError.self) {
       try plan(levelled, on: hostWithModules).makeContainerProcess()
     }
     #expect(try plan(levelled).makeContainerProcess().allowsDirectEntry)
@@ -134,7 +134,7 @@ import Testing
     let context: JSONValue = [
       "privileged": true, "appArmorProfile": ["type": "Localhost", "localhostProfile": "mine"],
     ]
-    #expect(throws: HostFailure.self) { try plan(context).makeContainerProcess() }
+    #expect(throws: HostOperationError.self) { try plan(context).makeContainerProcess() }
   }
 
   @Test func `parent mounts come first, and volumes replace the default mounts`() throws {

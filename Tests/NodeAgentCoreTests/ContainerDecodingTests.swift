@@ -16,7 +16,7 @@ import Testing
     reading.sources = [ObjectKey(.secret, namespace: "default", name: "s"): data]
   }
 
-  private func setup(_ container: String) throws -> ContainerPodSetup {
+  private func setup(_ container: String) throws -> OCIPodConfiguration {
     let text = """
       {"metadata":{"name":"web"},
        "spec":{"containers":[{"name":"main","image":"web:1","command":["x"],\(container)}]}}
@@ -47,7 +47,7 @@ import Testing
 
   @Test func `an image may set its own HOSTNAME`() throws {
     let setup = try setup(#""env":[]"#)
-    var image = LocalImage(id: "sha256:1")
+    var image = UnpackedImage(id: "sha256:1")
     image.environment = ["HOSTNAME=0.0.0.0"]
     let spec = try setup.templates[0].makeContainerSpec(
       image: image, in: setup, decodingContext: reading)
@@ -62,7 +62,7 @@ import Testing
       #""env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"\#(key)"}}}]"#)
     let error = #expect(throws: PodError.self) {
       try setup.templates[0].makeContainerSpec(
-        image: LocalImage(id: "sha256:1"), in: setup, decodingContext: reading)
+        image: UnpackedImage(id: "sha256:1"), in: setup, decodingContext: reading)
     }
     #expect(error?.message.hasPrefix("key \(key) in Secret default/s is binary data") == true)
   }

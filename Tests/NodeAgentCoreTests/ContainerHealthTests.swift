@@ -24,7 +24,7 @@ import Testing
 
   /// Advances time. `activity` gives the result of each inspection, from the time in milliseconds.
   private func inspect(
-    _ health: inout ContainerHealth, until end: Int64, _ activity: (Int64) -> ProcessActivity
+    _ health: inout ContainerHealth, until end: Int64, _ activity: (Int64) -> ProcessRunState
   ) {
     for millisecond in 0...end {
       for check in health.startDueChecks(now: time(millisecond)) where check == .inspect {
@@ -94,7 +94,7 @@ import Testing
 
   /// Runs for the given seconds, and returns the seconds at which the check was started.
   private func run(
-    _ health: inout ContainerHealth, seconds: Range<Int64>, _ check: ContainerCall.Purpose,
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ check: ProbeOrHookCall.Purpose,
     _ isHealthy: (Int64) -> Bool
   ) -> [Int64] {
     var probeTimes: [Int64] = []

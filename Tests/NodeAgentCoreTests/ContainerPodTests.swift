@@ -42,7 +42,7 @@ import Testing
       case .files(let files)? = harness.node.host.podResources["u1"]?.volumes?.volumes.first?
         .backing
     else { return nil }
-    return files[ExactString(name)]?.bytes.text
+    return files[ByteComparedString(name)]?.bytes.text
   }
 
   private static let mounting = #""image":"web:1","volumeMounts":[{"name":"v","mountPath":"/v"}]"#
@@ -119,7 +119,7 @@ import Testing
       "env":[{"name":"A","value":"pod"}]\(extraFields)}]}}
       """
     let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: decodingContext).setup)
-    var image = LocalImage(id: "sha256:1")
+    var image = UnpackedImage(id: "sha256:1")
     (image.entrypoint, image.command, image.workingDirectory) = (["entry"], ["$(A)"], "/app")
     image.environment = ["PATH=/bin", "A=image", "B=a=b"]
     let spec = try setup.templates[0].makeContainerSpec(

@@ -37,13 +37,13 @@ import Testing
     var volumes = DesiredVolumeOperations()
     volumes.checkInterval = .seconds(5)
     volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)
-    func delay(after outcome: VolumeOutcome) throws -> Duration {
+    func delay(after outcome: VolumeOperationResult) throws -> Duration {
       let start = try #require(volumes.nextDue)
       _ = volumes.startDueOperations(now: start)
       _ = volumes.finishOperation("v", with: outcome, now: start)
       return try #require(volumes.nextDue) - start
     }
-    let outcomes: [VolumeOutcome] =
+    let outcomes: [VolumeOperationResult] =
       [.ready(path: "/v")] + Array(repeating: .failed("no space"), count: 9) + [.failed("other")]
     let delays = try outcomes.map(delay)
     #expect(delays[0] == .seconds(5))
@@ -52,7 +52,9 @@ import Testing
   }
 
   @Test func `a failed operation backs off, but one that awaits a pod restart retries at once`() {
-    for (outcome, isImmediate) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
+    for (outcome, isImmediate) in [
+      (VolumeOperationResult.failed("no"), false), (.awaitsRestart, true),
+    ] {
       var volumes = DesiredVolumeOperations()
       volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)
       _ = volumes.startDueOperations(now: now)

@@ -28,7 +28,7 @@ import Testing
     let own = try allocate(
       2, for: "c", among: devices, others: [other], preferring: ["a", "sick", "x", "d", "d"])
     #expect(own.ids == ["d", "b"])
-    #expect(throws: HostFailure.self) {
+    #expect(throws: HostOperationError.self) {
       try allocate(2, for: "c", among: devices, others: [other, own])
     }
   }
@@ -76,7 +76,7 @@ import Testing
       ([("/etc/cdi", "{{")], "0.yaml is not a valid CDI file"),
     ]
     for (files, words) in rows {
-      let failure = #expect(throws: HostFailure.self) {
+      let failure = #expect(throws: HostOperationError.self) {
         try specs(files).containerEdits(for: ["v.com/gpu=0"])
       }
       #expect(failure?.message.contains(words) == true, "\(words): \(failure?.message ?? "")")

@@ -27,7 +27,7 @@ import Testing
     reading.runtime = .containers
     reading.sources = sources
     let setup = try #require(try Pod(decoding: Bytes(text), uid: "u", for: reading).setup)
-    var image = LocalImage(id: "")
+    var image = UnpackedImage(id: "")
     image.command = ["true"]
     do throws(PodError) {
       _ = try setup.templates[0].makeContainerSpec(

@@ -39,13 +39,14 @@ import Testing
 
   @Test func `crun is the default without runc, but never replaces a chosen default`() throws {
     var handlers = RuntimeHandlers.wellKnown
-    #expect(try handlers.resolvingInstalledHandlers { _ in true }.program(of: "") == "runc")
+    #expect(
+      try handlers.resolvingInstalledHandlers { _ in true }.runtimeExecutable(of: "") == "runc")
     let onlyCrun = handlers.resolvingInstalledHandlers { $0 == "crun" }
-    #expect(try onlyCrun.program(of: "") == "crun")
-    #expect(throws: PodError.self) { try onlyCrun.program(of: "runc") }
+    #expect(try onlyCrun.runtimeExecutable(of: "") == "crun")
+    #expect(throws: PodError.self) { try onlyCrun.runtimeExecutable(of: "runc") }
     handlers.defaultName = "nvidia"
     #expect(
-      try handlers.resolvingInstalledHandlers { $0 == "crun" }.program(of: "")
+      try handlers.resolvingInstalledHandlers { $0 == "crun" }.runtimeExecutable(of: "")
         == "nvidia-container-runtime")
   }
 

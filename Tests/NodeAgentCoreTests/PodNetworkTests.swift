@@ -52,7 +52,7 @@ import Testing
 
   @Test func `an invalid hostIP never becomes part of an nftables rule`() throws {
     let attachment = PodAttachment(try spec(hostIP: "192.0.2.1 accept"), sandboxID: "1", chain: nil)
-    #expect(throws: HostFailure.self) {
+    #expect(throws: HostOperationError.self) {
       try PodLink(attachment).checkHostPortAddresses(for: IPFamily.allCases)
     }
     let range = IPRange(NetworkSettings().serviceRange)
@@ -109,7 +109,7 @@ import Testing
       (#"{"name":"n","type":"../p","capabilities":{"portMappings":true}}"#, "without a path"),
     ]
     for (text, words) in table {
-      let failure = #expect(throws: HostFailure.self) { try chain(text) }
+      let failure = #expect(throws: HostOperationError.self) { try chain(text) }
       #expect(failure?.message.contains(words) == true, "\(text)")
     }
     #expect(

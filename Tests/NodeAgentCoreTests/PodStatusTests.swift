@@ -130,7 +130,7 @@ import Testing
       containers: [
         ObservedContainerState(name: "main", state: running(attempt: 2), previous: exit(7))
       ])
-    let report = PodReport(
+    let report = PodStatusReport(
       uid: "u1", name: "web", namespace: "default", desiredRevision: 17,
       status: status(.run(pod), desiredState(pod, attempt: 2, streak: 1), observedState))
     // Field by field from core/v1's PodStatus, ContainerStatus and ContainerStateTerminated.

@@ -262,7 +262,7 @@ import Testing
 
   private func sized(_ generation: Int64, memoryBytes: Int64) -> DesiredPodState {
     var desiredState = desiredState(generation)
-    var oci = OCIContainer(imageName: "busybox", image: LocalImage(id: "sha256:1"))
+    var oci = OCIContainer(imageName: "busybox", image: UnpackedImage(id: "sha256:1"))
     oci.resources.limits.memoryBytes = memoryBytes
     desiredState.containers[0].spec.oci = oci
     desiredState.resources.total = oci.resources
@@ -305,7 +305,7 @@ import Testing
       var changes: [HollowRuntime.RuntimeChange] = []
       for tick: Int64 in 0..<1000 {
         let moment = ClockReading(instant: Instant(nanoseconds: tick * 7_000_000), wall: wall)
-        runtime.advance(to: moment, into: &changes)
+        runtime.advanceClock(to: moment, into: &changes)
         if case .exited(let exit)? = runtime.observedState(of: "u")?["main"]?.state {
           reasons.insert(exit.reason)
           if exit.attempt == 3 { break }

@@ -45,7 +45,7 @@ import Testing
   private func file(_ path: String, _ bytes: Bytes, _ mode: UInt32 = 0o644, owner: UInt32 = 0)
     -> VolumeContents.BackingStorage
   {
-    .files([ExactString(path): .init(bytes, mode: mode, owner: owner)])
+    .files([ByteComparedString(path): .init(bytes, mode: mode, owner: owner)])
   }
 
   private var supported: [(String, VolumeContents.BackingStorage)] {

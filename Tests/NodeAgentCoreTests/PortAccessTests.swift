@@ -75,7 +75,9 @@ import Testing
     let review = try review(
       of: RequestAccessCheck(user: "ada", groups: [], node: "n1", permissions: permissions))
     for (code, body) in [(500, #"{"status":{"allowed":true}}"#), (201, "{}"), (201, "<html>")] {
-      #expect(throws: HostFailure.self) { try review.parseResult(status: code, body: Bytes(body)) }
+      #expect(throws: HostOperationError.self) {
+        try review.parseResult(status: code, body: Bytes(body))
+      }
     }
   }
 

@@ -9,7 +9,7 @@ import Testing
 
   /// A desired state in which no container field has its default value.
   private var desiredState: DesiredPodState {
-    var image = LocalImage(id: "sha256:1")
+    var image = UnpackedImage(id: "sha256:1")
     (image.digestName, image.layers, image.sizeBytes) = ("web@sha256:2", ["/a", "/b"], 3)
     (image.entrypoint, image.command, image.environment) = (["web"], ["-v"], ["A=b"])
     (image.workingDirectory, image.user, image.stopSignal, image.volumes) = ("/w", "u", "3", ["/v"])

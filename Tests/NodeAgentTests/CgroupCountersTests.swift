@@ -59,7 +59,7 @@ import Testing
     (stats.periods, stats.throttledPeriods, stats.throttledTime) = (9, 4, .microseconds(5))
     (stats.memoryBytes, stats.anonymousBytes, stats.cacheBytes) = (90, 50, 30)
     stats.outOfMemoryKills = 2
-    let consumption = AttemptUsage(cpuMicroseconds: 7, peakMemoryBytes: 95)
+    let consumption = ContainerAttemptUsage(cpuMicroseconds: 7, peakMemoryBytes: 95)
     for (version, files) in [(CgroupVersion.v1, first), (.v2, second)] {
       #expect(try read({ $0.stats }, version, files) == stats)
       #expect(try read({ $0.consumption }, version, files) == consumption)

@@ -28,7 +28,7 @@ import Testing
 
     // The pod that lost the race has recorded another pod's range, and must not free it.
     for _ in 0..<2 {
-      #expect(throws: HostFailure.self) { try claim(9).ensureRange() }
+      #expect(throws: HostOperationError.self) { try claim(9).ensureRange() }
       try claim(9).release()
     }
     #expect(try ensureAll() == ranges)

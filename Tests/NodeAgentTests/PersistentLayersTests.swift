@@ -23,7 +23,7 @@ import Testing
   }
 
   private func claim(by pod: PodDirectory, replica: UInt32 = 0) throws -> String {
-    var options = ContainerOptions()
+    var options = ContainerAnnotationOptions()
     (options.layerName, options.replica) = ("shop_a", replica)
     return try #require(try layers.claimLayer(options, container: "web", of: pod))
   }

@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test func `a program that hangs is killed`() {
-    #expect(throws: HostFailure("/bin/sh timed out after 0.05 seconds")) {
+    #expect(throws: HostOperationError("/bin/sh timed out after 0.05 seconds")) {
       try run("tail -f /dev/null", timeout: .milliseconds(50))
     }
   }

@@ -14,12 +14,12 @@ import Testing
     try Files.makeDirectory(path)
     let status = try Files.status(path)
     directory = ProjectedDirectory(
-      path: path, owners: VolumeOwners(root: status.owner, sharedGroup: status.group))
+      path: path, owners: VolumeOwnership(root: status.owner, sharedGroup: status.group))
   }
 
   deinit { try? Mounts.removeTree(path) }
 
-  private func project(_ files: [ExactString: Bytes], mode: UInt32 = 0o644) throws {
+  private func project(_ files: [ByteComparedString: Bytes], mode: UInt32 = 0o644) throws {
     try directory.ensureFiles(files.mapValues { .init($0, mode: mode) })
   }
 
@@ -59,7 +59,7 @@ import Testing
   {
     try Files.makeDirectories(path + "/host/kept")
     try Files.makeDirectories(path + "/volumes/v")
-    try HostPathVolume(HostPath(path + "/host", .directory)).ensure(
+    try HostPathVolume(HostPath(path + "/host", .directory)).ensureVolume(
       linkedAt: path + "/volumes/h", group: nil)
     var level = try Files.open(path + "/volumes/v", [.read, .directory])
     for _ in 0..<1100 {
@@ -78,7 +78,7 @@ import Testing
       try Files.replace(file, with: "", mode: 0o600)
       try Files.removeTree(path + "/link")
       try HostPathVolume(HostPath(path + "/host", .directory, groupChange: policy))
-        .ensure(linkedAt: path + "/link", group: directory.owners.group)
+        .ensureVolume(linkedAt: path + "/link", group: directory.owners.group)
       return try Files.status(file).mode
     }
     #expect(modes == [0o660, 0o600, 0o660, 0o600])

@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test func `the schemas of custom resources keep their empty defaults`() throws {
-    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
+    let kind = try #require(Kind.storedKind(plural: "customresourcedefinitions"))
     let schema = { (inner: String) in
       #"{"spec":{"versions":[{"name":"v1","served":false,"storage":true,"schema":"#
         + #"{"openAPIV3Schema":{"type":"object","properties":{"a":"# + inner + "}}}}]}}"

@@ -78,7 +78,7 @@ import Testing
     #expect(Kind.deployment.apiVersion == "apps/v1" && Kind.deployment.isNamespaced)
     #expect(Kind.lease.apiVersion == "coordination.k8s.io/v1")
     #expect(Kind.pod.apiVersion == "v1" && !Kind.node.isNamespaced)
-    #expect(Kind.stored(plural: "widgets") == nil)
+    #expect(Kind.storedKind(plural: "widgets") == nil)
     #expect(Kind.storedKind(apiVersion: "apps/v1", name: "ReplicaSet") == .replicaSet)
   }
 

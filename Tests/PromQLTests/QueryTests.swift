@@ -84,7 +84,8 @@ import Testing
     var random = PRNG(seed: 1)
     for number in (0..<200).map({ _ in Double(bitPattern: random.next()) }) where !number.isNaN {
       let texts = [
-        GoFloat.fixed(number), GoFloat.general(number), GoFloat.scientific(number, precision: 16),
+        GoFloat.formatFixed(number), GoFloat.formatGeneral(number),
+        GoFloat.formatScientific(number, precision: 16),
       ]
       #expect(texts.allSatisfy { Double($0) == number })
     }

@@ -53,14 +53,14 @@ import Testing
     }
     let granted = Set(nodes.filter { votes[$0] == true })
     let notRejected = Set(nodes.filter { votes[$0] != false })
-    let expected: Quorum.Outcome = wins(granted) ? .won : wins(notRejected) ? .pending : .lost
+    let expected: Quorum.VoteResult = wins(granted) ? .won : wins(notRejected) ? .pending : .lost
     let configuration = ClusterConfiguration(voters: voters, outgoing: outgoing)
-    #expect(Quorum.outcome(of: configuration) { votes[$0] } == expected)
+    #expect(Quorum.voteResult(of: configuration) { votes[$0] } == expected)
   }
 
   @Test func `without voters nothing is committed and no election is won`() {
     let nobody = ClusterConfiguration(voters: [])
     #expect(Quorum.committedIndex(of: nobody) { _ in 9 } == .zero)
-    #expect(Quorum.outcome(of: nobody) { _ in true } == .lost)
+    #expect(Quorum.voteResult(of: nobody) { _ in true } == .lost)
   }
 }

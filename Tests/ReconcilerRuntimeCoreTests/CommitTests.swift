@@ -32,8 +32,8 @@ final class ScriptedReconciler: Reconciler, @unchecked Sendable {
   }
 }
 
-private func put(_ uid: String, guards: [Guard] = []) -> Step {
-  Step([.put(.desiredPod(node: "n1", uid: uid), JSONObject(), from: nil)], guards: guards)
+private func put(_ uid: String, guards: [StepPrecondition] = []) -> WriteStep {
+  WriteStep([.put(.desiredPod(node: "n1", uid: uid), JSONObject(), from: nil)], guards: guards)
 }
 
 private func exists(_ uid: String, _ view: ClusterView) -> Bool {
@@ -166,7 +166,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
       meta["name"] = "p"
       var pod = JSONObject()
       pod["metadata"] = .object(meta)
-      return ReconcilePlan([Step([.create(.pod, pod)])])
+      return ReconcilePlan([WriteStep([.create(.pod, pod)])])
     }
     let process = stage.start([reconciler])
     stage.advance(.seconds(10))

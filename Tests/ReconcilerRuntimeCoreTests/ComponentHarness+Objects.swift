@@ -41,7 +41,7 @@ extension ComponentHarness {
     var context = PlanContext(now: moment.wall, random: PRNG(seed: UInt64(store.revision)))
     let view = ClusterView(objects(.namespace) + objects(.resourceQuota))
     let transaction = try ObjectRegistry(writer: "test").transaction(
-      for: Step([intent]), in: view, context: &context)
+      for: WriteStep([intent]), in: view, context: &context)
     _ = store.txn(transaction.txnRequest(eventLease: 0))
   }
 

@@ -37,12 +37,12 @@ struct PodCountReconciler: Reconciler {
       if case .desiredPod = $0.key { true } else { false }
     }
     if pods.count > desired {
-      return ReconcilePlan(pods.dropFirst(desired).map { Step([.remove($0)]) }, order: order)
+      return ReconcilePlan(pods.dropFirst(desired).map { WriteStep([.remove($0)]) }, order: order)
     }
     return ReconcilePlan(
       (pods.count..<desired).map { _ in
         let uid = String(context.random.next(), radix: 16)
-        return Step([.put(.desiredPod(node: node, uid: uid), JSONObject(), from: nil)])
+        return WriteStep([.put(.desiredPod(node: node, uid: uid), JSONObject(), from: nil)])
       }, order: order)
   }
 }
@@ -78,8 +78,8 @@ final class Process {
   private(set) var leases: Set<Int64> = []
   /// The lease that a restarted process would find.
   private(set) var savedLease: Int64?
-  var tickets: [WaitingPlanTicket] = []
-  var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
+  var tickets: [WaitingReconcileID] = []
+  var delegated: [(ticket: RemoteAdmissionRequestID, step: DelegatedAdmissionRequest)] = []
   var heldCalls: [(StoreCallID, StoreCall)] = []
   /// The calls that the component has abandoned, and that the store may still receive.
   private var lost: [StoreCall] = []

@@ -39,7 +39,8 @@ import Testing
     let object = try StoredObject(decoding: #require(stage.store.keys(under: key).first))
     var context = PlanContext(now: stage.moment.wall, random: PRNG(seed: 1))
     let transaction = try ObjectRegistry(writer: "test").transaction(
-      for: Step([.delete(object, DeleteOptions())]), in: ClusterView([object]), context: &context)
+      for: WriteStep([.delete(object, DeleteOptions())]), in: ClusterView([object]),
+      context: &context)
     switch try #require(transaction.writes.first) {
     case .put(let key, let value), .putEvent(let key, let value): stage.store.put(key, value)
     case .delete(let key): stage.store.delete(key)

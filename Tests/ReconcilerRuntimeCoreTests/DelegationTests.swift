@@ -16,11 +16,11 @@ import Testing
     ["apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["nodes"]]
   ]
   /// The API server's response for an admitted step.
-  private static let admitted = DelegatedStep.AdmissionOutcome.admitted(
+  private static let admitted = DelegatedAdmissionRequest.AdmissionOutcome.admitted(
     ObjectTransaction(writes: [.put(key: nodeKey, value: #"{"metadata":{"name":"made"}}"#)]))
 
   private func configure(_ plural: String, _ field: String, _ value: JSONValue) throws {
-    let kind = try #require(Kind.stored(plural: plural))
+    let kind = try #require(Kind.storedKind(plural: plural))
     let json: JSONValue = ["metadata": ["name": "a"], field: value]
     stage.store.put(.object(ObjectKey(kind, name: "a")), Bytes(json.text()))
   }
@@ -50,14 +50,16 @@ import Testing
       let intents: [WriteIntent] = [
         .create(.node, node), .put(Self.extraKey, JSONObject(), from: nil),
       ]
-      return ReconcilePlan([Step(intents, guards: [.absent(Self.blocker)])])
+      return ReconcilePlan([WriteStep(intents, guards: [.absent(Self.blocker)])])
     }
     let process = stage.start([script]) { $0.hasAdmissionRules = true }
     stage.settle()
     return process
   }
 
-  private func respond(_ process: Process, _ outcome: DelegatedStep.AdmissionOutcome) throws {
+  private func respond(_ process: Process, _ outcome: DelegatedAdmissionRequest.AdmissionOutcome)
+    throws
+  {
     try #require(process.delegated.count == 1)
     process.send(.admitted(process.delegated.removeFirst().ticket, outcome))
     stage.settle()
@@ -96,8 +98,10 @@ import Testing
     #expect(revisions.isEmpty)
   }
 
-  @Test(arguments: [DelegatedStep.AdmissionOutcome.outdated, .rejected(.failed("no"))])
-  func `a write that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome)
+  @Test(arguments: [DelegatedAdmissionRequest.AdmissionOutcome.outdated, .rejected(.failed("no"))])
+  func `a write that is not admitted is planned again`(
+    outcome: DelegatedAdmissionRequest.AdmissionOutcome
+  )
     throws
   {
     try addWebhook()

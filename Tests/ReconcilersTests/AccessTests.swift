@@ -131,7 +131,7 @@ import Testing
     for (key, object) in policy.roles + policy.bindings {
       #expect(throws: Never.self) {
         try registry.transaction(
-          for: Step([.create(key.kind, object)]), in: view, context: &context)
+          for: WriteStep([.create(key.kind, object)]), in: view, context: &context)
       }
     }
     // Each binding refers to an existing role.

@@ -81,7 +81,7 @@ struct AutoscaledWorld {
 
   private mutating func followReplicas() {
     for pod in world.store.objects(.pod).dropFirst(Int(replicas)) {
-      world.apply(Step([.delete(pod, DeleteOptions())]))
+      world.apply(WriteStep([.delete(pod, DeleteOptions())]))
     }
     for number in world.store.objects(.pod).count..<Int(replicas) {
       let key = ObjectKey(.pod, namespace: "a", name: "web-\(100 + number)")

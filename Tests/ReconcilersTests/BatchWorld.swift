@@ -76,7 +76,7 @@ struct BatchWorld {
       case .evict:
         var options = DeleteOptions()
         options.disruption = PodDisruptionReason(reason: "EvictionByEvictionAPI", message: "")
-        world.apply(Step([.delete(active[0], options)]))
+        world.apply(WriteStep([.delete(active[0], options)]))
       case .mark(let field, let value):
         world.edit(
           ObjectKey(.pod, namespace: "a", name: active[0].meta.name), ["metadata", field], value)
@@ -102,12 +102,12 @@ struct BatchWorld {
       revision = world.revision
       for pod in pods {
         if pod.isActivePod, pod.pod?.node == "" {
-          world.apply(Step([.bind(pod: pod, node: "n")]))
+          world.apply(WriteStep([.bind(pod: pod, node: "n")]))
         } else if pod.isActivePod, pod.pod?.phase == .pending {
           world.setReady(pod, true)
         } else if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, pod.pod?.isTerminal == true
         {
-          world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
+          world.apply(WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
         }
       }
     } while world.revision != revision
@@ -124,6 +124,6 @@ struct BatchWorld {
       $0["phase"] = phase
       $0["containerStatuses"] = [container.setting(["name"], "c")]
     }
-    world.apply(Step([.updateStatus(from: pod, to: json)]))
+    world.apply(WriteStep([.updateStatus(from: pod, to: json)]))
   }
 }

@@ -39,7 +39,7 @@ import Testing
     for object in objects { world.create(object) }
     let stored = try #require(world.store[key])
     world.apply(
-      Step([.updateSubresource(from: stored, to: withConditions(types, stored), .approval)]))
+      WriteStep([.updateSubresource(from: stored, to: withConditions(types, stored), .approval)]))
     world.runUntilIdle()
     return world
   }
@@ -188,9 +188,9 @@ import Testing
       } + [.updateStatus(from: old, to: withConditions(["Approved"], old))]
     var context = PlanContext(now: world.now, random: PRNG(seed: 1))
     for intent in intents {
-      #expect(throws: Rejection.self) {
+      #expect(throws: WriteRejection.self) {
         try ObjectRegistry(writer: "test").transaction(
-          for: Step([intent]), in: world.store, context: &context)
+          for: WriteStep([intent]), in: world.store, context: &context)
       }
     }
   }

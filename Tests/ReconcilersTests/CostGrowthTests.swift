@@ -11,7 +11,7 @@ import Testing
 @Suite struct `The cost of a change does not grow with the namespace` {
   private struct Cluster {
     var scenario = NodeScenario(
-      ReconcilerTable.controllerManagerReconcilers() + ReconcilerTable.schedulerReconcilers())
+      BuiltInReconcilers.controllerManagerReconcilers() + BuiltInReconcilers.schedulerReconcilers())
 
     /// The number of nodes grows with the applications, as in a real cluster.
     init(applications: Int) throws {

@@ -74,7 +74,7 @@ import Testing
       }
       var jumped = stored.json
       jumped["status"] = ["lastScheduleTime": .string(now.adding(seconds: Int64(ahead)).rfc3339)]
-      scene.world.apply(Step([.updateStatus(from: stored, to: jumped)]))
+      scene.world.apply(WriteStep([.updateStatus(from: stored, to: jumped)]))
       scene.play([.pass(1), .pass(40)])
       #expect(jobs(scene) == expected)
       #expect(scene.reasons.count { $0 == "FutureScheduleTime" } == warnings)

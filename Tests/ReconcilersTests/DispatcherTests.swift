@@ -17,7 +17,7 @@ import Testing
     scenario.put(podObject("p", node: "n1"))
     let pod = try #require(scenario.pod("p"))
     let plan = scenario.plan(dispatcher, .key(desiredKey))
-    let namespace = Guard.unchangedOrAbsent(
+    let namespace = StepPrecondition.unchangedOrAbsent(
       ObjectKey(.namespace, name: "default"), in: scenario.view)
     #expect(plan.steps.map(\.guards) == [[.unchanged(pod), namespace]])
     try scenario.apply(plan.steps[0])
@@ -61,7 +61,7 @@ import Testing
     #expect(desiredJSON?["origin"]?["owner"] == "Job/sum")
     let older = desiredJSON?.without("origin")
     let desired = scenario.pod("p").map {
-      DesiredPod($0, on: "n1", previous: older, in: scenario.view)
+      DesiredPodRecordBuilder($0, on: "n1", previous: older, in: scenario.view)
     }
     #expect(desired?.value == older)
   }
@@ -175,7 +175,7 @@ import Testing
     // The view of the desired key is current, so the guard on the pod's absence rejects the step.
     let present = try #require(now.view[desiredKey])
     #expect(throws: ClusterView.CompareFailure.self) {
-      try now.apply(Step([.remove(present)], guards: step.guards))
+      try now.apply(WriteStep([.remove(present)], guards: step.guards))
     }
   }
 

@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  private func eviction(of pod: StoredObject, _ world: World) throws -> Step {
+  private func eviction(of pod: StoredObject, _ world: World) throws -> WriteStep {
     try VoluntaryEviction.step(evicting: pod, in: world.store, at: world.now)
   }
 

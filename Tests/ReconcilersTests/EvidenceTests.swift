@@ -15,7 +15,7 @@ import Testing
   ) throws -> Explanation {
     let subject = try #require(scene.world.store[StorageScene.key(kind, name)])
     let evidence = try ExplanationInputs(about: subject, in: scene.world.store, mayList: mayList)
-    return Explainer(
+    return ObjectStatusExplainer(
       evidence.view, elected: scene.elected, isPartial: evidence.isPartial, now: scene.world.now
     ).explain(subject)
   }

@@ -25,7 +25,7 @@ import Testing
     for name in ["n1", "n2"] {
       let node = object(ObjectKey(.node, name: name))
       world.create(node.setting(["metadata", "labels"], ["name": .string(name)]))
-      world.apply(Step([.putMarker(.actualProxy(name))]))
+      world.apply(WriteStep([.putMarker(.actualProxy(name))]))
     }
     world.create(object(own, spec: ["controller": "keelson.dev/ingress"]))
     let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
@@ -51,7 +51,7 @@ import Testing
         select(selector, &world)
       }
       #expect(nodesWithRecord(&world) == ["n2"])
-      world.apply(Step([.putMarker(.actualIngress("n2"))]))
+      world.apply(WriteStep([.putMarker(.actualIngress("n2"))]))
       world.delete([ingress, own, ObjectKey(.node, name: "n2")][Int(seed % 3)])
       #expect(nodesWithRecord(&world) == [])
       #expect(world.store[.actualIngress("n2")] == nil)
@@ -85,7 +85,7 @@ import Testing
     let taken = try #require(world.store[ingress])
     var json = taken.json
     json["status"] = ["loadBalancer": ["ingress": [["ip": "192.0.2.7"]]]]
-    world.apply(Step([.updateStatus(from: taken, to: json)]))
+    world.apply(WriteStep([.updateStatus(from: taken, to: json)]))
     #expect(nodesWithRecord(&world) == [])
     #expect(world.store[ingress]?.json["status"] == json["status"])
   }

@@ -45,7 +45,7 @@ import Testing
     let job = try #require(scene.world.store[scene.key])
     var json = job.json
     json.editMember("status") { $0["failed"] = 2_147_483_647 }
-    scene.world.apply(Step([.updateStatus(from: job, to: json)]))
+    scene.world.apply(WriteStep([.updateStatus(from: job, to: json)]))
     scene.play([.exit(1)])
     #expect(summary(scene) == "failed=2147483647 Failed:BackoffLimitExceeded")
   }
@@ -193,7 +193,8 @@ import Testing
     var scene = BatchWorld(.job, "")
     scene.play([.mark("ownerReferences", nil)])
     #expect(
-      scene.pods.map { $0.meta.controller != nil && JobTrackingFinalizer.isTracked($0) } == [true])
+      scene.pods.map { $0.meta.controller != nil && JobTrackingFinalizer.hasTrackingFinalizer($0) }
+        == [true])
     scene.play([.mark("labels", nil)])
     #expect(scene.pods.filter { $0.meta.controller == nil }.map(\.meta.finalizers) == [[]])
     #expect(summary(scene) == "active=1")

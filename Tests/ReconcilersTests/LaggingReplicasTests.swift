@@ -96,12 +96,12 @@ import Testing
       case 2:
         // Binds a pod that was created without a node.
         guard let object = store.view[pod], object.pod?.node == "" else { return }
-        try commit(Step([.bind(pod: object, node: node)]), in: store.view, byUser: true)
+        try commit(WriteStep([.bind(pod: object, node: node)]), in: store.view, byUser: true)
       case 3:
         guard let object = store.view[pod] else { return }
         let grace: Int64? = random.randomBelow(3) == 0 ? 0 : nil
         try commit(
-          Step([.delete(object, DeleteOptions(gracePeriodSeconds: grace))]), in: store.view,
+          WriteStep([.delete(object, DeleteOptions(gracePeriodSeconds: grace))]), in: store.view,
           byUser: true)
       case 4:
         let heartbeat = StoreKey.heartbeat(node)
@@ -144,7 +144,7 @@ import Testing
     /// Commits a step. Returns false if the store rejects it.
     @discardableResult
     mutating func commit(
-      _ step: Step, in view: ClusterView, byUser: Bool = false
+      _ step: WriteStep, in view: ClusterView, byUser: Bool = false
     ) throws -> Bool {
       let before = store.view
       let transaction = try registry.transaction(for: step, in: view, context: &context)
@@ -251,7 +251,9 @@ import Testing
       expected.insert(key)
       #expect(
         desired.json.inSerializedForm(of: .pod)
-          == DesiredPod(pod, on: pod.indexFields.node, previous: nil, in: ClusterView()).value
+          == DesiredPodRecordBuilder(
+            pod, on: pod.indexFields.node, previous: nil, in: ClusterView()
+          ).value
           .inSerializedForm(
             of: .pod))
     }

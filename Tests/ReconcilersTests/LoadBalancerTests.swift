@@ -37,7 +37,7 @@ extension World {
   }
 
   fileprivate func why(_ name: String) -> String {
-    let explainer = Explainer(store, elected: ["load-balancer"], now: now)
+    let explainer = ObjectStatusExplainer(store, elected: ["load-balancer"], now: now)
     return store[key(name)].map { explainer.explain($0).sentence } ?? ""
   }
 }
@@ -111,9 +111,9 @@ extension World {
     var balancers: [String: JSONValue] = [:]
     var verbs: [String] = []
     /// The calls of killed leaders, which take effect at the last moment that the contract allows.
-    var late: [(due: Int64, errand: ExternalCall)] = []
+    var late: [(due: Int64, errand: ExternalProgramCall)] = []
 
-    func perform(_ call: ExternalCall) -> ExternalCall.Outcome {
+    func perform(_ call: ExternalProgramCall) -> ExternalProgramCall.Outcome {
       verbs.append(call.arguments[0])
       balancers[call.arguments[1]] = verbs.last == "ensure" ? call.input : .none
       return .done(output: #"{"ingress": [{"ip": "198.51.100.7"}]}"#)
@@ -150,10 +150,12 @@ extension World {
   }
 
   @Test(arguments: [
-    ExternalCall.Outcome.failed(reason: "no quota"),
+    ExternalProgramCall.Outcome.failed(reason: "no quota"),
     .done(output: #"{"ingress": [{"ip": "no quota"}]}"#),
   ])
-  func `a failed provider call is retried after a delay`(outcome: ExternalCall.Outcome) throws {
+  func `a failed provider call is retried after a delay`(outcome: ExternalProgramCall.Outcome)
+    throws
+  {
     var world = try World(provider: "/cloud")
     world.handleExternalCall = { _, _ in outcome }
     world.expose("a")

@@ -94,7 +94,7 @@ import Testing
   @Test func `a claim's status shows the progress of its expansion`() {
     var (scene, _) = provisioned()
     scene.world.edit(Scene.key(.persistentVolumeClaim, "data"), request, "2Gi")
-    let stages: [(excuse: VolumeOutcome?, condition: String?, size: String)] = [
+    let stages: [(excuse: VolumeOperationResult?, condition: String?, size: String)] = [
       (.failed("no room"), "Resizing", "1Gi"), (.awaitsRestart, "FileSystemResizePending", "1Gi"),
       (nil, nil, "2Gi"),
     ]

@@ -170,13 +170,13 @@ import Testing
             let most = ["c": ResourceUsage(cpuNanocores: .max, memoryBytes: .max)]
             let window = UsageWindow(end: now, length: .zero)
             let pods = uids.map { PodUsage(uid: $0, window: window, containers: most) }
-            context.usage = UsageResponse(to: question, .measured(pods), received: now)
+            context.usage = PodMetricsResponse(to: question, .measured(pods), received: now)
             plan = reconciler.reconcile(key, in: view, context: &context)
           }
           plans += 1
           #expect(plan.steps.count <= 500)
           for step in plan.steps.prefix(3) {
-            do throws(Rejection) {
+            do throws(WriteRejection) {
               let transaction = try registry.transaction(for: step, in: view, context: &context)
               #expect(transaction.compares.count + transaction.writes.count <= 128)
             } catch {

@@ -21,7 +21,7 @@ import Testing
   private func settledKeys(_ world: inout World) -> [String] {
     world.runUntilIdle(nodes: false)
     return world.store.objects(in: .network).map {
-      $0.key.bytes.dropFirst(PolicyKey.prefix.count).text
+      $0.key.bytes.dropFirst(NetworkPolicyKey.prefix.count).text
     }
   }
 

@@ -77,10 +77,10 @@ import Testing
   @Test func `stale and corrupt records are fixed, and drain keys are not modified`() {
     var world = world(NetworkRecordReconciler())
     world.runUntilIdle()
-    let key = NetworkKey.service(ServiceName(namespace: "kube-system", name: "db"))
+    let key = NetworkRecordKey.service(ServiceName(namespace: "kube-system", name: "db"))
     let sound = world.store[.record(key)]
     world.apply(
-      Step([
+      WriteStep([
         .putRecord(key, "damaged", from: sound), .putRecord(.node("gone"), "", from: nil),
         .putMarker(.drain(uid: "u")),
       ]))

@@ -14,15 +14,15 @@ struct NodeScenario {
   private(set) var revision: Int64 = 100
   private(set) var context: PlanContext
   /// The steps that `runUntilIdle` committed, in order.
-  private(set) var committed: [Step] = []
-  private(set) var rejections: [Rejection] = []
+  private(set) var committed: [WriteStep] = []
+  private(set) var rejections: [WriteRejection] = []
   /// The shortest requeue delay that a plan has requested since `runUntilIdle` was last called.
   private(set) var requeueAfter: Duration?
   private var registry = ObjectRegistry(writer: "tester")
   private let reconcilers: [any Reconciler]
   private var queue: [WorkItem] = []
   /// The index of each reconciler, maintained as in a real component.
-  private var indexes: [(any ViewIndex)?]
+  private var indexes: [(any ClusterViewIndex)?]
 
   private var writtenBytes = 0
 
@@ -96,7 +96,7 @@ struct NodeScenario {
 
   /// Applies an intent as a user's command would.
   mutating func applyAsUser(_ intent: WriteIntent) throws {
-    try apply(Step([intent]))
+    try apply(WriteStep([intent]))
   }
 
   /// Creates a Pod through the registry, so with defaults and a new uid.
@@ -114,7 +114,7 @@ struct NodeScenario {
   }
 
   /// Converts a step to a transaction and applies it, as a component and the store do.
-  mutating func apply(_ step: Step) throws {
+  mutating func apply(_ step: WriteStep) throws {
     let transaction = try registry.transaction(for: step, in: view, context: &context)
     guard !transaction.writes.isEmpty else { return }
     let before = transaction.writes.map { view[$0.key] }
@@ -147,7 +147,7 @@ struct NodeScenario {
       for step in plan.steps {
         do {
           try apply(step)
-        } catch let rejection as Rejection {
+        } catch let rejection as WriteRejection {
           rejections.append(rejection)
         } catch {
           add(work)
@@ -199,7 +199,7 @@ struct NodeScenario {
 
   func node(_ name: String) -> StoredObject? { view[ObjectKey(.node, name: name)] }
 
-  var schedulerIndex: SchedulerIndex? { indexes.lazy.compactMap { $0 as? SchedulerIndex }.first }
+  var schedulerIndex: SchedulerState? { indexes.lazy.compactMap { $0 as? SchedulerState }.first }
 
   /// The reasons of the events that were committed.
   var events: [String] { committed.compactMap { $0.event?.reason } }

@@ -30,7 +30,7 @@ import Testing
       #expect(reportAndCollectEvents() == ["DriftRepaired"])
     }
     #expect(conditionField("message")?.contains("3 differences") == true)
-    report.acknowledge(500)
+    report.acknowledgeRevision(500)
     #expect(reportAndCollectEvents() == [] && scenario.committed.isEmpty)
 
     report.failure = "cannot add a service"

@@ -150,12 +150,12 @@ import Testing
     #expect(world.store.objects(.priorityClass).map(\.meta.name) == names)
     let created = try #require(world.store.objects(.priorityClass).first)
     var context = PlanContext(now: world.now, random: PRNG(seed: 1))
-    let rejection = Rejection.forbidden(
+    let rejection = WriteRejection.forbidden(
       .priorityClass, name: names[0],
       reason: "this is a system priority class and cannot be deleted")
     #expect(throws: rejection) {
       try ObjectRegistry(writer: "test").transaction(
-        for: Step([.delete(created, DeleteOptions())]), in: world.store, context: &context)
+        for: WriteStep([.delete(created, DeleteOptions())]), in: world.store, context: &context)
     }
   }
 }

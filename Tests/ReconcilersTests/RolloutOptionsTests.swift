@@ -18,11 +18,11 @@ private struct ConfiguredDeployment {
   init(_ seed: UInt64, options: [String], strategy: JSONValue = [:]) {
     world = World([DeploymentReconciler(), ReplicaSetReconciler()], seed: seed)
     world.restartsAfterEachWrite = seed % 2 == 0
-    func create(_ kind: Kind, _ name: JSONValue, _ field: String, _ value: JSONValue) -> Step {
+    func create(_ kind: Kind, _ name: JSONValue, _ field: String, _ value: JSONValue) -> WriteStep {
       var json = JSONObject()
       json["metadata"] = ["name": name, "namespace": "a"]
       json[field] = value
-      return Step([.create(kind, json)])
+      return WriteStep([.create(kind, json)])
     }
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.runUntilIdle()
@@ -109,7 +109,7 @@ private struct ConfiguredDeployment {
     app.world.edit(ConfiguredDeployment.web, ["spec", "replicas"], 5)
     #expect(app.pods() == [red: 5, "v2 red AAAA": 2])
     let overrideSwitch = try #require(app.world.store[DeploymentRollout.replicaOverrideSwitch])
-    app.world.apply(Step([.delete(overrideSwitch, DeleteOptions())]))
+    app.world.apply(WriteStep([.delete(overrideSwitch, DeleteOptions())]))
     #expect(app.pods() == ["v2 red AAAA": 5])
   }
 
@@ -250,8 +250,8 @@ private struct ConfiguredDeployment {
       """
     let template = try JSONValue(parsing: Bytes(text.replacing("#", with: "")))
     let pinned = try JSONValue(parsing: Bytes(text.replacing("#", with: "2")))
-    #expect(ConfigurationPins.substitutingPinnedCopies(.init(value: template)).value == pinned)
-    let sources = ConfigurationPins.pinnableSources(of: .init(value: template)).map(\.description)
+    #expect(PinnedConfigCopies.substitutingPinnedCopies(.init(value: template)).value == pinned)
+    let sources = PinnedConfigCopies.pinnableSources(of: .init(value: template)).map(\.description)
     #expect(sources == ["ConfigMap/c", "Secret/s", "Secret/c"])
   }
 }

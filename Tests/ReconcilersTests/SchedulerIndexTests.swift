@@ -113,7 +113,7 @@ import Testing
   func `the node ranking returns a node with the highest score`(seed: UInt64) throws {
     var churn = Churn(seed: seed)
     for _ in 0..<40 { churn.changeNode(of: 20) }
-    var search = NodeSearch()
+    var search = BestNodeSearch()
     for number in 0..<60 {
       churn.changeNode(of: 20)
       let pod = podObject("p\(number)", requests: ["cpu": "300m"], meta: ["labels": ["app": "web"]])

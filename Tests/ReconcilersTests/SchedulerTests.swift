@@ -32,7 +32,7 @@ import Testing
       plan
         == ReconcilePlan(
           [
-            Step(
+            WriteStep(
               [.bind(pod: pod, node: "n1")], guards: [.unchanged(node)],
               event: PlannedEvent(
                 regarding: pod, reason: "Scheduled",

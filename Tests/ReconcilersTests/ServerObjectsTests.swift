@@ -164,7 +164,7 @@ import Testing
     let owner = JSONObject([
       .init(name: "namespace", value: "default"), .init(name: "name", value: "gone"),
     ])
-    world.apply(Step([.put(leaked, owner, from: nil)]))
+    world.apply(WriteStep([.put(leaked, owner, from: nil)]))
     #expect(world.store[leaked] != nil)
     world.runUntilIdle()
     #expect(world.store[leaked] == nil)

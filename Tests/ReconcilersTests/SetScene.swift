@@ -94,7 +94,9 @@ struct SetScene {
   }
 
   mutating func edit(pod name: String, _ path: [String], _ value: JSONValue) {
-    guard let pod = view[set.siblingKey(.pod, name)] else { preconditionFailure("no \(name)") }
+    guard let pod = view[set.keyInSameNamespace(.pod, name)] else {
+      preconditionFailure("no \(name)")
+    }
     _ = view.put(.of(JSONValue.object(pod.json).setting(path, value)))
   }
 

@@ -57,9 +57,9 @@ struct SetWorld {
   private mutating func stepNodes() -> Bool {
     for pod in pods {
       if pod.meta.isBeingDeleted {
-        world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
+        world.apply(WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
       } else if pod.pod?.node == "" {
-        world.apply(Step([.bind(pod: pod, node: pod.pod?.requirements.pinnedNode ?? "0")]))
+        world.apply(WriteStep([.bind(pod: pod, node: pod.pod?.requirements.pinnedNode ?? "0")]))
       } else if pod.pod?.phase == .pending, Self.image(of: pod) != "broken" {
         world.setReady(pod, true)
       } else {

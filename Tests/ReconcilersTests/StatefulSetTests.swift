@@ -168,9 +168,9 @@ import Testing
       let other = SetScene.manifest(.statefulSet, SetScene.rolling(["maxUnavailable": budget]))
         .setting(["metadata", "name"], "other")
       var context = PlanContext(now: SetScene.now, random: PRNG(seed: 1))
-      let rejection = #expect(throws: Rejection.self) {
+      let rejection = #expect(throws: WriteRejection.self) {
         try ObjectRegistry(writer: "test").transaction(
-          for: Step([.create(.statefulSet, StoredObject.of(other).json)]), in: set.world.store,
+          for: WriteStep([.create(.statefulSet, StoredObject.of(other).json)]), in: set.world.store,
           context: &context)
       }
       #expect(rejection?.message.contains("rollingUpdate.maxUnavailable") == true)

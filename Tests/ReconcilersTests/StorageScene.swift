@@ -17,7 +17,7 @@ struct StorageScene {
   /// The sizes of the volumes on the nodes, by the key of the desired volume entry.
   private(set) var disks: [StoreKey: Int64] = [:]
   /// If set, nodes report this outcome for every desired volume and do not change their disks.
-  var forcedOutcome: VolumeOutcome?
+  var forcedOutcome: VolumeOperationResult?
   /// The nodes that ignore their desired volume entries.
   var unresponsiveNodes: Set<String> = []
 
@@ -55,7 +55,7 @@ struct StorageScene {
   mutating func report(_ node: String, storage: JSONValue = [:]) {
     let key = StoreKey.actualNode(node)
     let report = JSONObject([.init(name: "storage", value: storage)])
-    world.apply(Step([.put(key, report, from: world.store[key])]))
+    world.apply(WriteStep([.put(key, report, from: world.store[key])]))
     runUntilIdle()
   }
 
@@ -79,7 +79,7 @@ struct StorageScene {
     let key = StoreKey.actualVolume(node: node, name: name)
     let report = outcome.makeReport(forRevision: entry.modRevision)
     guard world.store[key]?.json != report else { return }
-    world.apply(Step([.put(key, report, from: world.store[key])]))
+    world.apply(WriteStep([.put(key, report, from: world.store[key])]))
   }
 
   // MARK: - Queries

@@ -59,8 +59,10 @@ struct WhyScene {
     guard let object = world.store[StorageScene.key(kind, name)] else {
       return Explanation("there is no \(name)")
     }
-    return Explainer(world.store, elected: elected, now: world.now.adding(seconds: seconds))
-      .explain(object)
+    return ObjectStatusExplainer(
+      world.store, elected: elected, now: world.now.adding(seconds: seconds)
+    )
+    .explain(object)
   }
 
   func why(_ kind: Kind, _ name: String) -> String { explain(kind, name).sentence }

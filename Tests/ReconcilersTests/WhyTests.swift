@@ -32,7 +32,7 @@ import Testing
     #expect(scene.why(.deployment, "old") == "deployment/old has 1 of 1 pod available.")
     // No controller is running to record the lost heartbeat on the Node or the pod.
     scene.world.apply(
-      Step([.put(.actualNode(node), nodeReport().object ?? JSONObject(), from: nil)]))
+      WriteStep([.put(.actualNode(node), nodeReport().object ?? JSONObject(), from: nil)]))
     #expect(
       scene.why(.deployment, "old") == """
         deployment/old has 0 of 1 pod available because pod/\(old) may have stopped: node/\(node) \
@@ -92,7 +92,7 @@ import Testing
       ObjectKey(.deployment, namespace: "batch", name: "report"), ["spec", "replicas"], 2)
     scene.world.runUntilIdle(nodes: false)
     for pod in scene.world.store.objects(.pod) where pod.meta.isBeingDeleted {
-      scene.world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
+      scene.world.apply(WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
     }
     scene.run()
     #expect(scene.why(.pod, "p") == "pod/p is ready on node/n1.")
@@ -240,7 +240,7 @@ import Testing
       "deletionTimestamp": "2026-09-21T14:13:20Z", "finalizers": ["a.io/b"],
       "managedFields": [["manager": "widget-operator", "fieldsV1": fields]],
     ]
-    let explainer = Explainer(scene.world.store, elected: [], now: scene.world.now)
+    let explainer = ObjectStatusExplainer(scene.world.store, elected: [], now: scene.world.now)
     #expect(
       explainer.explain(StoredObject.of(podObject("p", meta: meta))).sentence
         .contains(

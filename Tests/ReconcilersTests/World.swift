@@ -15,15 +15,17 @@ struct World {
   private(set) var now = WallTime(milliseconds: 1_790_000_000_000)
   private(set) var actors: [ReconcilerState]
   private(set) var conflictCount = 0
-  private(set) var rejections: [Rejection] = []
+  private(set) var rejections: [WriteRejection] = []
   private var log: [KeyCollection: [Change]] = [:]
   private var random: PRNG
   private let registry = ObjectRegistry(writer: "test")
   /// The response of the metrics API to every request.
-  var usage = UsageResponse.Outcome.measured([])
+  var usage = PodMetricsResponse.Outcome.measured([])
   /// Handles an external call. Returning nil restarts the reconciler before it receives the
   /// outcome.
-  var handleExternalCall: (ExternalCall, WallTime) -> ExternalCall.Outcome? = { _, _ in nil }
+  var handleExternalCall: (ExternalProgramCall, WallTime) -> ExternalProgramCall.Outcome? = {
+    _, _ in nil
+  }
   /// Checks invariants after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
   /// Whether a reconciler is restarted after each write, and then lists the store again.
@@ -46,8 +48,8 @@ struct World {
     var awaitedRevisions: [WorkKey: [KeyCollection: Int64]] = [:]
     var timers: [(due: WallTime, key: WorkKey)] = []
     var memories: [WorkKey: any Sendable] = [:]
-    var usageResponses: [WorkKey: UsageResponse] = [:]
-    var callOutcomes: [WorkKey: ExternalCall.Outcome] = [:]
+    var usageResponses: [WorkKey: PodMetricsResponse] = [:]
+    var callOutcomes: [WorkKey: ExternalProgramCall.Outcome] = [:]
 
     mutating func enqueue(_ key: WorkKey) {
       if !queue.contains(key) { queue.append(key) }
@@ -67,7 +69,7 @@ struct World {
   mutating func create(_ json: JSONValue) {
     let object = StoredObject.of(json)
     guard let key = object.objectKey else { preconditionFailure("an object") }
-    apply(Step([.create(key.kind, object.json)]))
+    apply(WriteStep([.create(key.kind, object.json)]))
   }
 
   mutating func edit(_ key: ObjectKey, _ path: [String], _ value: JSONValue?) {
@@ -75,19 +77,19 @@ struct World {
       let new = JSONValue.object(old.json).setting(path, value).object
     else { preconditionFailure("no \(key)") }
     apply(
-      Step([
+      WriteStep([
         path.first == "status" ? .updateStatus(from: old, to: new) : .update(from: old, to: new)
       ]))
   }
 
   mutating func delete(_ key: ObjectKey, _ options: DeleteOptions = DeleteOptions()) {
     guard let old = store[key] else { preconditionFailure("no \(key)") }
-    apply(Step([.delete(old, options)]))
+    apply(WriteStep([.delete(old, options)]))
   }
 
   /// Commits a step. Traps if the step is rejected.
-  mutating func apply(_ step: Step) {
-    do throws(Rejection) {
+  mutating func apply(_ step: WriteStep) {
+    do throws(WriteRejection) {
       var context = PlanContext(now: now, random: random.fork())
       let transaction = try registry.transaction(for: step, in: store, context: &context)
       guard send(transaction) != nil else { preconditionFailure("refused: \(step)") }
@@ -106,12 +108,12 @@ struct World {
       let pod = pods[pods.startIndex + (start + offset) % pods.count]
       if pod.meta.isBeingDeleted {
         if !pod.meta.finalizers.isEmpty { continue }
-        apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
+        apply(WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
         return true
       }
       if pod.pod?.node.isEmpty == true {
         let node = pod.pod?.requirements.pinnedNode ?? "n\(random.randomBelow(nodes))"
-        apply(Step([.bind(pod: pod, node: node)]))
+        apply(WriteStep([.bind(pod: pod, node: node)]))
         return true
       }
       if pod.pod?.phase == .pending {
@@ -129,7 +131,7 @@ struct World {
     ]
     let json = JSONValue.object(pod.json).setting(["status", "phase"], .string(phase))
       .setting(["status", "conditions"], [ready])
-    apply(Step([.updateStatus(from: pod, to: json.object ?? JSONObject())]))
+    apply(WriteStep([.updateStatus(from: pod, to: json.object ?? JSONObject())]))
   }
 
   // MARK: - Time and views
@@ -217,7 +219,7 @@ struct World {
       actors[index].timers.append((due, key))
     }
     if let usageRequest = reconcileNextKey.usageRequest {
-      actors[index].usageResponses[key] = UsageResponse(to: usageRequest, usage, received: now)
+      actors[index].usageResponses[key] = PodMetricsResponse(to: usageRequest, usage, received: now)
       actors[index].enqueue(key)
     }
     if let call = reconcileNextKey.externalCall {
@@ -286,9 +288,9 @@ struct World {
   }
 
   private mutating func commit(
-    _ step: Step, _ index: Int, _ key: WorkKey, _ context: inout PlanContext
+    _ step: WriteStep, _ index: Int, _ key: WorkKey, _ context: inout PlanContext
   ) -> Bool {
-    do throws(Rejection) {
+    do throws(WriteRejection) {
       let transaction = try registry.transaction(
         for: step, in: actors[index].view, context: &context)
       if transaction.writes.isEmpty { return true }

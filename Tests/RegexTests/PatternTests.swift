@@ -58,7 +58,7 @@ import Testing
   func `capture groups are expanded in a template`(pattern: String, template: String, text: String?)
     throws
   {
-    #expect(try CapturingPattern(pattern).expand(template, in: "xaac") == text)
+    #expect(try CapturingPattern(pattern).expandTemplateForFirstMatch(template, in: "xaac") == text)
   }
 
   @Test func `a pattern supports Unicode script classes`() throws {

@@ -46,7 +46,7 @@ import Testing
   func `the name of an IPAddress object must be in canonical form`(name: String, message: String?)
     throws
   {
-    let kind = try #require(Kind.stored(plural: "ipaddresses"))
+    let kind = try #require(Kind.storedKind(plural: "ipaddresses"))
     let parent: JSONValue = ["resource": "services", "name": "s", "namespace": "default"]
     let errors = rejection(
       kind, ["metadata": ["name": .string(name)], "spec": ["parentRef": parent]])
@@ -64,7 +64,7 @@ import Testing
   func `the CIDRs of a ServiceCIDR must be in canonical form`(network: String, message: String)
     throws
   {
-    let kind = try #require(Kind.stored(plural: "servicecidrs"))
+    let kind = try #require(Kind.storedKind(plural: "servicecidrs"))
     let errors = rejection(
       kind, ["metadata": ["name": "s"], "spec": ["cidrs": [.string(network)]]])
     #expect(errors.map(\.detail) == [message] && errors.first?.path == "spec.cidrs[0]")

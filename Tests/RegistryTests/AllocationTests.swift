@@ -104,7 +104,7 @@ import Testing
         } else {
           try cluster.commit(.create(.service, manifest.members))
         }
-      } catch is Rejection {
+      } catch is WriteRejection {
         rejected += 1
       }
       #expect(allocations(cluster) == expectedAllocations(cluster))

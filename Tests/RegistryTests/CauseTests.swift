@@ -136,7 +136,7 @@ import Testing
   // MARK: - Defaults of custom resources
 
   private func defaults(_ property: JSONValue) throws -> [String] {
-    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
+    let kind = try #require(Kind.storedKind(plural: "customresourcedefinitions"))
     let schema: JSONValue = [
       "type": "object",
       "properties": ["spec": ["type": "object", "properties": ["a": property]]],

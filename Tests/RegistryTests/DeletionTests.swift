@@ -121,7 +121,7 @@ import Testing
     try cluster.commit(.delete(namespace, DeleteOptions()))
     var context = cluster.context
     let late = try cluster.registry.transaction(
-      for: Step([.create(.pod, podManifest.with("metadata.namespace", "a").members)]),
+      for: WriteStep([.create(.pod, podManifest.with("metadata.namespace", "a").members)]),
       in: stale, context: &context)
     #expect(throws: ClusterView.CompareFailure.self) { try cluster.view.apply(late, at: 99) }
     #expect(

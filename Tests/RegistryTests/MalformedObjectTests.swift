@@ -121,7 +121,7 @@ import Testing
         intents.append(.updateStatus(from: nonsense, to: next))
       }
       for intent in intents {
-        let step = Step([intent], event: event(nonsense, kind))
+        let step = WriteStep([intent], event: event(nonsense, kind))
         do {
           _ = try cluster.registry.transaction(
             for: step, in: cluster.view, context: &cluster.context)

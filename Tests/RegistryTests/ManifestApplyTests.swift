@@ -19,7 +19,7 @@ private struct AppliedCluster {
   mutating func apply(
     _ text: String,
     _ applying: ManifestApplyPlanner = ManifestApplyPlanner(registry: ObjectRegistry(writer: "t"))
-  ) throws -> [ManifestApplyPlanner.Outcome] {
+  ) throws -> [ManifestApplyPlanner.ApplyResult] {
     try ManifestApplyPlanner.sortedInApplyOrder(try read(text)).map { manifest in
       let change = try applying.computeWrite(
         for: manifest, in: history.view, context: &history.context)

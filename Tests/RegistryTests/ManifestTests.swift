@@ -40,10 +40,10 @@ private struct Cluster {
 
   mutating func apply(
     _ text: String, _ applying: ManifestApplyPlanner = applying
-  ) throws -> [ManifestApplyPlanner.Outcome] {
+  ) throws -> [ManifestApplyPlanner.ApplyResult] {
     let reader = read(text)
     try #require(reader.problems == [])
-    var outcomes: [ManifestApplyPlanner.Outcome] = []
+    var outcomes: [ManifestApplyPlanner.ApplyResult] = []
     for manifest in reader.manifests {
       var context = context(UInt64(revision))
       let change = try applying.computeWrite(for: manifest, in: view, context: &context)
@@ -258,7 +258,7 @@ private func deployment(
     var random = context()
     try cluster.commit(
       applying.registry.transaction(
-        for: Step([.update(from: old, to: json)]), in: cluster.view, context: &random))
+        for: WriteStep([.update(from: old, to: json)]), in: cluster.view, context: &random))
     // The manifest sets replicas again, and drops the second container.
     #expect(try cluster.apply(deployment()) == [.configured])
     let merged = try cluster.deployment()

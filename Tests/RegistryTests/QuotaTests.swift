@@ -85,7 +85,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     var cluster = try limited(["pods": "1"])
     var context = cluster.context
     let staleTransaction = try cluster.registry.transaction(
-      for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
+      for: WriteStep([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
     #expect(throws: ClusterView.CompareFailure.self) {
@@ -205,7 +205,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     let ending = pod("x").with("spec.activeDeadlineSeconds", 5)
     var context = cluster.context
     let staleTransaction = try cluster.registry.transaction(
-      for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
+      for: WriteStep([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, ending.members))
     #expect(cluster.used("a") == ["pods": "1"])
     #expect(cluster.used("b") == ["pods": "1"])
@@ -245,7 +245,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     var context = cluster.context
     let counted = try #require(QuotaStatusCalculator.withRecalculatedUsage(quota, in: cluster.view))
     let count = try cluster.registry.transaction(
-      for: Step([.updateStatus(from: quota, to: counted)]), in: cluster.view, context: &context)
+      for: WriteStep([.updateStatus(from: quota, to: counted)]), in: cluster.view, context: &context
+    )
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
     #expect(throws: ClusterView.CompareFailure.self) {

@@ -29,7 +29,7 @@ struct ClusterHistory {
 
   /// Converts a step to a transaction, applies it and returns it.
   @discardableResult
-  mutating func commit(_ step: Step) throws -> ObjectTransaction {
+  mutating func commit(_ step: WriteStep) throws -> ObjectTransaction {
     let transaction = try registry.transaction(for: step, in: view, context: &context)
     if !transaction.writes.isEmpty {
       revision += 1
@@ -40,7 +40,7 @@ struct ClusterHistory {
 
   @discardableResult
   mutating func commit(_ intents: WriteIntent...) throws -> ObjectTransaction {
-    try commit(Step(intents))
+    try commit(WriteStep(intents))
   }
 
   /// Creates an object and returns it as stored.
@@ -53,10 +53,10 @@ struct ClusterHistory {
   func current(_ object: StoredObject) -> StoredObject? { view[object.key] }
 
   /// Returns the registry's rejection of a step, or nil if it is accepted.
-  func rejection(of intents: WriteIntent...) -> Rejection? {
+  func rejection(of intents: WriteIntent...) -> WriteRejection? {
     var context = context
     do {
-      _ = try registry.transaction(for: Step(intents), in: view, context: &context)
+      _ = try registry.transaction(for: WriteStep(intents), in: view, context: &context)
       return nil
     } catch {
       return error

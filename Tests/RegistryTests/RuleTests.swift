@@ -115,19 +115,19 @@ import Testing
       detail: "must be greater than or equal to 0")
     let missing = FieldError(path: "spec.selector", type: .required)
     #expect(
-      Rejection.invalid(.deployment, name: "web", [negative]).message
+      WriteRejection.invalid(.deployment, name: "web", [negative]).message
         == "Deployment.apps \"web\" is invalid: spec.replicas: Invalid value: -1: "
         + "must be greater than or equal to 0")
     #expect(
-      Rejection.invalid(.pod, name: "p", [missing, negative, missing]).message
+      WriteRejection.invalid(.pod, name: "p", [missing, negative, missing]).message
         == "Pod \"p\" is invalid: [spec.selector: Required value, spec.replicas: "
         + "Invalid value: -1: must be greater than or equal to 0]")
     #expect(
-      Rejection.alreadyExists(.deployment, name: "web").message
+      WriteRejection.alreadyExists(.deployment, name: "web").message
         == "deployments.apps \"web\" already exists")
     #expect(
-      Rejection.beingDeleted(.pod, name: "p").message
+      WriteRejection.beingDeleted(.pod, name: "p").message
         == "object is being deleted: pods \"p\" already exists")
-    #expect(Rejection.notFound(.namespace, name: "v").message == "namespaces \"v\" not found")
+    #expect(WriteRejection.notFound(.namespace, name: "v").message == "namespaces \"v\" not found")
   }
 }

@@ -21,7 +21,7 @@ import Testing
   private func create(
     _ spec: JSONObject = JSONObject(), _ accounts: StoredObject...,
     annotations: JSONValue = [:]
-  ) throws(Rejection) -> JSONObject {
+  ) throws(WriteRejection) -> JSONObject {
     var view = ClusterView([object(.namespace, "v", JSONObject())])
     for account in accounts { _ = view.put(account) }
     var spec = spec
@@ -36,7 +36,7 @@ import Testing
     registry.hasServiceAccounts = true
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 3))
     let transaction = try registry.transaction(
-      for: Step([.create(.pod, pod)]), in: view, context: &context)
+      for: WriteStep([.create(.pod, pod)]), in: view, context: &context)
     guard case .put(_, let value)? = transaction.writes.first else { return JSONObject() }
     do {
       return try JSONValue(parsing: value)["spec"]?.object ?? JSONObject()
@@ -48,13 +48,13 @@ import Testing
   @Test func `a pod's service account must exist`() throws {
     var spec = JSONObject()
     spec["serviceAccountName"] = "nope"
-    let rejection = #expect(throws: Rejection.self) { try create(spec, account("default")) }
+    let rejection = #expect(throws: WriteRejection.self) { try create(spec, account("default")) }
     #expect(rejection?.code == 403)
     #expect(
       rejection?.message
         == #"pods "x" is forbidden: error looking up service account v/nope: serviceaccount "nope" not found"#
     )
-    #expect(throws: Rejection.self) { try create() }
+    #expect(throws: WriteRejection.self) { try create() }
     let mirror = try create(annotations: ["kubernetes.io/config.mirror": "h"])
     #expect(mirror["volumes"] == nil)
   }

@@ -149,7 +149,7 @@ import Testing
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let note = PlannedEvent(regarding: pod, reason: "Scheduled", message: "to n1")
-    let transaction = try cluster.commit(Step([.bind(pod: pod, node: "n1")], event: note))
+    let transaction = try cluster.commit(WriteStep([.bind(pod: pod, node: "n1")], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.last else {
       Issue.record("no event")
       return
@@ -166,12 +166,12 @@ import Testing
     #expect(event["firstTimestamp"] == event["lastTimestamp"])
     // Without a change, no event is written.
     let same = try #require(cluster.current(pod))
-    let quiet = Step(
+    let quiet = WriteStep(
       [.update(from: same, to: same.json)],
       event: PlannedEvent(regarding: same, reason: "Nothing", message: ""))
     #expect(try cluster.commit(quiet) == ObjectTransaction())
     // A step without intents writes only the event.
-    let alone = Step([], event: PlannedEvent(regarding: same, reason: "Told", message: ""))
+    let alone = WriteStep([], event: PlannedEvent(regarding: same, reason: "Told", message: ""))
     #expect(try cluster.commit(alone).writes.count == 1)
   }
 
@@ -193,7 +193,7 @@ import Testing
   @Test func `the preconditions of a group of writes become Txn compares`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
-    let step = Step(
+    let step = WriteStep(
       [.put(.desiredPod(node: "n1", uid: "u"), members([:]), from: nil)],
       guards: [.unchanged(pod), .exists(pod), .absent(.heartbeat("n1"))])
     #expect(
@@ -211,7 +211,7 @@ import Testing
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
       let intent = WriteIntent.create(.pod, JSONObject())
       _ = try registry.transaction(
-        for: Step([intent, intent]), in: ClusterView(), context: &context)
+        for: WriteStep([intent, intent]), in: ClusterView(), context: &context)
     }
   }
 }

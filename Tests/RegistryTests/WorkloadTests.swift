@@ -87,7 +87,7 @@ import Testing
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
     try cluster.commit(.delete(namespace, DeleteOptions()))
     // The change itself is still written.
-    let step = Step(
+    let step = WriteStep(
       [.delete(pod, DeleteOptions(gracePeriodSeconds: 0))],
       event: PlannedEvent(regarding: pod, reason: "Killing", message: "it"))
     #expect(try cluster.commit(step).writes == [.delete(key: pod.key)])
@@ -99,7 +99,7 @@ import Testing
     let pod = try cluster.create(.pod, podManifest.with("metadata.name", .string(name)))
     let note = PlannedEvent(
       regarding: pod, reason: "Long", message: String(repeating: "é", count: 1000))
-    let transaction = try cluster.commit(Step([], event: note))
+    let transaction = try cluster.commit(WriteStep([], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.first else {
       Issue.record("no event")
       return
@@ -115,7 +115,7 @@ import Testing
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
     let note = PlannedEvent(regarding: node, type: .warning, reason: "Gone", message: "it")
-    let transaction = try cluster.commit(Step([], event: note))
+    let transaction = try cluster.commit(WriteStep([], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.first else {
       Issue.record("no event")
       return
@@ -133,7 +133,7 @@ import Testing
   @Test func `an existence guard holds across updates, but not across a re-creation`() throws {
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
-    let guarded = Step(
+    let guarded = WriteStep(
       [.put(.grant(node: "n1", key: "/a"), JSONObject(), from: nil)], guards: [.exists(node)])
     try cluster.commit(.update(from: node, to: node.with("metadata.labels", ["a": "b"])))
     try cluster.commit(guarded)
@@ -179,7 +179,7 @@ import Testing
 
   @Test func `a kind without rules has its metadata and types checked`() throws {
     var cluster = ClusterHistory()
-    let network = try #require(Kind.stored(plural: "servicecidrs"))
+    let network = try #require(Kind.storedKind(plural: "servicecidrs"))
     let manifest: JSONValue = [
       "metadata": ["name": "data"], "spec": ["cidrs": ["10.9.0.0/16"], "future": 1],
       "status": ["conditions": []],

@@ -9,7 +9,7 @@ import Testing
   private func put(_ key: StoreKey, _ json: JSONObject) throws {
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     _ = try ObjectRegistry(writer: "t").transaction(
-      for: Step([.put(key, json, from: nil)]), in: ClusterView(), context: &context)
+      for: WriteStep([.put(key, json, from: nil)]), in: ClusterView(), context: &context)
   }
 
   private func nested(_ depth: Int) -> JSONObject {
@@ -20,7 +20,7 @@ import Testing
 
   @Test(arguments: ["", "a/b", "a/\u{301}", "a/grants"])
   func `a raw key that does not parse back is rejected`(node: String) {
-    #expect(throws: Rejection.self) { try put(.desiredPod(node: node, uid: "u"), nested(2)) }
+    #expect(throws: WriteRejection.self) { try put(.desiredPod(node: node, uid: "u"), nested(2)) }
   }
 
   @Test func `a status counter beyond 32 bits is rejected, but a 64-bit field is not`() throws {
@@ -42,8 +42,8 @@ import Testing
   @Test func `a raw value that does not parse back is rejected`() throws {
     let key = StoreKey.desiredPod(node: "n", uid: "u")
     try put(key, nested(256))
-    #expect(throws: Rejection.self) { try put(key, nested(257)) }
+    #expect(throws: WriteRejection.self) { try put(key, nested(257)) }
     let twice = JSONObject(distinct: [.init(name: "a", value: 1), .init(name: "a", value: 2)])
-    #expect(throws: Rejection.self) { try put(key, twice) }
+    #expect(throws: WriteRejection.self) { try put(key, twice) }
   }
 }

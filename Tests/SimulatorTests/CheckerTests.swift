@@ -229,11 +229,11 @@ struct HistoryBuilder {
     record.runs = runs.map { start, deliveries in
       var run = WatchRecord.ContiguousDeliveries(start: start)
       run.deliveries = deliveries.map {
-        WatchRecord.Delivery(at: Instant(nanoseconds: 0), events: $0)
+        WatchRecord.WatchDelivery(at: Instant(nanoseconds: 0), events: $0)
       }
       return run
     }
-    return WatchChecker.check([record], events: events, last: 5)
+    return WatchChecker.findViolations([record], events: events, last: 5)
   }
 
   @Test func `the checker accepts every event of the range, once and in order`() {
@@ -303,11 +303,15 @@ struct HistoryBuilder {
 
   @Test func `a term has at most one leader`() {
     var checker = LeaderChecker()
-    checker.add(RoleChange(role: .leader, term: Term(1), leader: NodeID(1)), at: NodeID(1))
-    checker.add(RoleChange(role: .leader, term: Term(2), leader: NodeID(2)), at: NodeID(2))
-    checker.add(RoleChange(role: .follower, term: Term(2), leader: NodeID(2)), at: NodeID(1))
+    checker.recordRoleChange(
+      RoleChange(role: .leader, term: Term(1), leader: NodeID(1)), at: NodeID(1))
+    checker.recordRoleChange(
+      RoleChange(role: .leader, term: Term(2), leader: NodeID(2)), at: NodeID(2))
+    checker.recordRoleChange(
+      RoleChange(role: .follower, term: Term(2), leader: NodeID(2)), at: NodeID(1))
     #expect(checker.violations == [])
-    checker.add(RoleChange(role: .leader, term: Term(1), leader: NodeID(3)), at: NodeID(3))
+    checker.recordRoleChange(
+      RoleChange(role: .leader, term: Term(1), leader: NodeID(3)), at: NodeID(3))
     #expect(checker.violations.count == 1)
   }
 
@@ -391,8 +395,8 @@ struct HistoryBuilder {
         count: 1)
     }
     let operations = builder.history.operations
-    #expect(AcknowledgedWriteChecker.check(operations, end: end(3, 3)) == [])
-    #expect(!AcknowledgedWriteChecker.check(operations, end: end(3, 2)).isEmpty)
-    #expect(!AcknowledgedWriteChecker.check(operations, end: end(2, 2)).isEmpty)
+    #expect(AcknowledgedWriteChecker.findViolations(operations, end: end(3, 3)) == [])
+    #expect(!AcknowledgedWriteChecker.findViolations(operations, end: end(3, 2)).isEmpty)
+    #expect(!AcknowledgedWriteChecker.findViolations(operations, end: end(2, 2)).isEmpty)
   }
 }

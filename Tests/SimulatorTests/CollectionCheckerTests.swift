@@ -44,7 +44,7 @@ import Testing
 
   private func violation(_ changes: ObservedRevision.Change...) -> String? {
     var checker = SingleChangePerCollectionChecker()
-    return checker.check(
+    return checker.findViolation(
       ObservedRevision(
         revision: 9, at: Instant(nanoseconds: 0), changes: changes, view: ClusterView(),
         authors: []))

@@ -13,7 +13,7 @@ import Testing
       RequiredEvent("a key is written") { _ in true }, RequiredEvent("it snows") { _ in false },
     ]
 
-    func differences(in cluster: SimulatedControlPlane) -> [String] { ["it is dry"] }
+    func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] { ["it is dry"] }
   }
 
   @Test(arguments: WorkloadSimulation.scenarioNames)

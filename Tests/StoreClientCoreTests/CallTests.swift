@@ -47,7 +47,7 @@ private let id = StoreCallID(1)
 
   @Test func `every endpoint is tried before the first backoff, and the backoff is bounded`() {
     var delay = RetryBackoff(endpoints: 3)
-    let waits = (0..<10).map { _ in delay.next() }
+    let waits = (0..<10).map { _ in delay.nextDelay() }
     #expect(waits[0...1].allSatisfy { $0 == .zero })
     #expect(waits[2] == .milliseconds(25))
     #expect(waits.last == .milliseconds(800))
@@ -72,7 +72,7 @@ private let id = StoreCallID(1)
     harness.step(.call(id, write))
     let first = try #require(harness.opened.first)
     harness.step(.responded(first.stream, .failure(.status(.notSupportedForLearner))))
-    let rejection = ClientCore.Report.responded(
+    let rejection = ClientCore.CallerNotification.responded(
       id, .put, .failure(.status(.notSupportedForLearner)))
     #expect(harness.endpoints == (endpoints == 1 ? [] : [1]))
     #expect(harness.reports == (endpoints == 1 ? [rejection] : []))
@@ -172,7 +172,7 @@ private let id = StoreCallID(1)
     harness.step(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
     harness.step(.close)
     #expect(harness.cancelled.count == 2)
-    let ends: [ClientCore.Report] = [
+    let ends: [ClientCore.CallerNotification] = [
       .responded(id, .range, .failure(.cancelled)), .delivered(watch, .failure(.cancelled)),
     ]
     #expect(harness.reports == ends)

@@ -54,7 +54,7 @@ struct ClientCoreHarness {
     return nil
   }
 
-  var reports: [ClientCore.Report] {
+  var reports: [ClientCore.CallerNotification] {
     effects.compactMap { effect in
       if case .report(let report) = effect { report } else { nil }
     }

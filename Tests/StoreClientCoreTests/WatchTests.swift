@@ -9,44 +9,45 @@ import Testing
   @Test func `a new stream resumes after the last event`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k", startRevision: 5))
     #expect(
-      cursor.advance(WatchResponse(header: header(9), created: true)) == .created(revision: 9))
+      cursor.handleResponse(WatchResponse(header: header(9), created: true))
+        == .created(revision: 9))
     #expect(cursor.request.startRevision == 5)
     // While a watch catches up, the header's revision may be far ahead of its events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5), put("k", at: 6)])
-    #expect(cursor.advance(events) == .deliver(WatchBatch(events)))
+    #expect(cursor.handleResponse(events) == .deliver(WatchBatch(events)))
     #expect(cursor.request.startRevision == 7)
     let progress = WatchResponse(header: header(20))
-    #expect(cursor.advance(progress) == .deliver(WatchBatch(progress)))
+    #expect(cursor.handleResponse(progress) == .deliver(WatchBatch(progress)))
     #expect(cursor.request.startRevision == 21)
   }
 
   @Test func `a watch from the current revision misses no events while it reconnects`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k"))
-    _ = cursor.advance(WatchResponse(header: header(9), created: true))
+    _ = cursor.handleResponse(WatchResponse(header: header(9), created: true))
     #expect(cursor.request.startRevision == 10)
   }
 
   @Test func `a progress notification does not lower a future start revision`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k", startRevision: 100))
-    _ = cursor.advance(WatchResponse(header: header(9), created: true))
-    _ = cursor.advance(WatchResponse(header: header(12)))
+    _ = cursor.handleResponse(WatchResponse(header: header(9), created: true))
+    _ = cursor.handleResponse(WatchResponse(header: header(12)))
     #expect(cursor.request.startRevision == 100)
   }
 
   @Test func `a cancellation ends the watch with the matching error`() {
     var cursor = WatchCursor(WatchCreateRequest(key: "k"))
     #expect(
-      cursor.advance(WatchResponse(canceled: true, compactRevision: 40))
+      cursor.handleResponse(WatchResponse(canceled: true, compactRevision: 40))
         == .fail(.compacted(oldest: 40)))
     // An authorization failure sets both `created` and `canceled` in one response.
     let denied = WatchResponse(
       created: true, canceled: true, cancelReason: "etcdserver: permission denied")
-    #expect(cursor.advance(denied) == .fail(.status(.permissionDenied)))
+    #expect(cursor.handleResponse(denied) == .fail(.status(.permissionDenied)))
     #expect(
-      cursor.advance(WatchResponse(canceled: true, cancelReason: "etcdserver: no leader"))
+      cursor.handleResponse(WatchResponse(canceled: true, cancelReason: "etcdserver: no leader"))
         == .reconnect)
     #expect(
-      cursor.advance(WatchResponse(canceled: true, cancelReason: "grant removed"))
+      cursor.handleResponse(WatchResponse(canceled: true, cancelReason: "grant removed"))
         == .fail(.watchCanceled(reason: "grant removed")))
   }
 }

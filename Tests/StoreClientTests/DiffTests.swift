@@ -22,7 +22,7 @@ import Testing
 
   private func output(_ target: DiffTarget, _ entries: [KeyValue], isJSON: Bool) -> String {
     var printer = DiffPrinter(target: target, isJSON: isJSON)
-    return printer.text(rows(target, entries), at: 9)
+    return printer.renderText(rows(target, entries), at: 9)
   }
 
   @Test func `diff pairs the keys of two prefixes by the part after the prefix`() {

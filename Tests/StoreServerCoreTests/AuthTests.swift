@@ -54,7 +54,7 @@ import Testing
     cluster.settle()
     let job = try #require(cluster.passwordJobs.first)
     #expect(job.password == "hunter2")
-    cluster.step(leader, .client(try #require(job.request(with: "$2a$hash"))))
+    cluster.step(leader, .client(try #require(job.requestWithPasswordHash(with: "$2a$hash"))))
     cluster.settle()
     #expect(cluster.responses[origin]?.end == .ok)
     #expect(sent.text.contains(Base64.encode("$2a$hash")) && !sent.text.contains("hunter2"))

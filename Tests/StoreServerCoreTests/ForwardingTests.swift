@@ -119,14 +119,14 @@ import WAL
     let number = pending.add(.system, deadline: instant)
     let command = put("a", of: NodeID(1), number: number)
     pending.setSent(command, in: Term(1))
-    let early = pending.reclaimLost(before: Term(1))
+    let early = pending.takeUnconfirmedCommands(before: Term(1))
     #expect(early.isEmpty)
-    let lost = pending.reclaimLost(before: Term(2))
+    let lost = pending.takeUnconfirmedCommands(before: Term(2))
     #expect(lost == [command])
     pending.setSent(command, in: Term(2))
-    let late = pending.reclaimRejected(number, in: Term(1))
+    let late = pending.takeRejectedCommand(number, in: Term(1))
     #expect(late == nil)
-    let refused = pending.reclaimRejected(number, in: Term(2))
+    let refused = pending.takeRejectedCommand(number, in: Term(2))
     #expect(refused == command)
   }
 
@@ -135,7 +135,7 @@ import WAL
     let number = pending.add(.system, deadline: Instant(nanoseconds: 1))
     pending.setSent(put("a", of: NodeID(1), number: number), in: Term(1))
     pending.disableResending()
-    let lost = pending.reclaimLost(before: Term(9))
+    let lost = pending.takeUnconfirmedCommands(before: Term(9))
     #expect(lost.isEmpty)
     #expect(pending.contains(number))
   }

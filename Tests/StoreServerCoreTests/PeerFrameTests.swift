@@ -27,8 +27,8 @@ import WAL
     .bootstrapCheck,
     .bootstrapCheckResponse(isKnown: false),
     .damaged,
-    .hashRequest(HashPoint(index: LogIndex(2), revision: 2, compactRevision: 0)),
-    .hashResponse(HashPoint(index: LogIndex(17), revision: 18, compactRevision: 19), 20),
+    .hashRequest(HashedLogPosition(index: LogIndex(2), revision: 2, compactRevision: 0)),
+    .hashResponse(HashedLogPosition(index: LogIndex(17), revision: 18, compactRevision: 19), 20),
   ]
 
   @Test func `frames survive encoding and decoding`() throws {

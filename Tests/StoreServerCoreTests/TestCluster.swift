@@ -16,7 +16,7 @@ final class TestNode {
   /// The applied mark, which survives the process but not a power loss.
   var mark: AppliedEntryMark?
   /// Submissions that the disk has not run yet.
-  var submissions: [(operations: [DiskOperation], token: DiskToken)] = []
+  var submissions: [(operations: [DiskOperation], token: DiskRequestID)] = []
   var stopped: StopReason?
   var reports: [MemberReport] = []
   /// The number of disk effects, for tests that the member is idle.

@@ -90,8 +90,10 @@ import Testing
   }
 
   @Test func `a member that rejects a peer handshake gives the reason`() {
-    func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHandshake.Verdict {
-      Self.hello.computeVerdict(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
+    func verdict(by local: UInt64, cluster: UInt64, members: [UInt64])
+      -> PeerHandshake.HandshakeStatus
+    {
+      Self.hello.handshakeStatus(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
     }
     #expect(verdict(by: 2, cluster: 0x1122, members: [1, 2, 3]) == .accepted)
     #expect(verdict(by: 2, cluster: 0x1123, members: [1, 2, 3]) == .otherCluster)

@@ -26,7 +26,7 @@ import Testing
   }
 
   @Test func `every annotation, label and container variable has a permission`() throws {
-    let table = try #require(sources.first { $0.path.hasSuffix("/ExtensionPermission.swift") })
+    let table = try #require(sources.first { $0.path.hasSuffix("/ExtensionKeyPermission.swift") })
     let listed = Set(
       table.lines.joined(separator: " ").split { " \"".contains($0) }.map(String.init))
     let name = try NSRegularExpression(

@@ -45,7 +45,7 @@ final class CrashDisk: Disk {
   /// The number of upcoming syncs that fail.
   var syncsToFail = 0
 
-  func submit(_ operations: [DiskOperation], token: DiskToken) {
+  func submit(_ operations: [DiskOperation], token: DiskRequestID) {
     preconditionFailure("the log's owner performs what the log asks for")
   }
 

@@ -33,11 +33,12 @@ public struct CertificateIssuer: Sendable {
   /// Starts the controller, which runs until the process exits.
   public func start() -> AnyObject {
     let controller = APIController(
-      CertificateController(server: server, inspect: Self.validity), client: client, logger: logger)
+      CertificateController(server: server, inspect: Self.validityPeriod), client: client,
+      logger: logger)
     let bound = LoopBound(controller, on: client.loop)
     controller.afterDecision = {
-      ProcessProblems.set(bound.value.decisions.problems, of: "orders")
-      for (order, state) in bound.value.decisions.takeOrders() {
+      ProcessProblemsFile.set(bound.value.decisions.problems, of: "orders")
+      for (order, state) in bound.value.decisions.takeDueOrders() {
         Task(executorPreference: client.loop) {
           let result = await placeOrder(order, in: state)
           client.loop.submit { bound.value.decisions.finishOrder(order, in: result) }
@@ -55,7 +56,8 @@ public struct CertificateIssuer: Sendable {
     return controller
   }
 
-  private static func validity(of chain: Bytes, for hosts: [String]) -> ClosedRange<WallTime>? {
+  private static func validityPeriod(of chain: Bytes, for hosts: [String]) -> ClosedRange<WallTime>?
+  {
     guard let leaf = try? Certificate(pem: chain), hosts.allSatisfy(leaf.covers(hostName:)),
       leaf.notBefore <= leaf.notAfter
     else { return nil }
@@ -122,7 +124,7 @@ public struct CertificateIssuer: Sendable {
     try await client.perform(state.write)
     let chain = try await session.completeOrder(
       at: url, request: ACMEKey(key).certificateRequest(for: order.hosts))
-    guard Self.validity(of: chain, for: order.hosts) != nil,
+    guard Self.validityPeriod(of: chain, for: order.hosts) != nil,
       try Certificate(pem: chain).belongs(to: key)
     else {
       state.pending = nil
@@ -132,7 +134,7 @@ public struct CertificateIssuer: Sendable {
   }
 
   private func accountKey() async throws -> ACMEKey {
-    let address = ObjectAddress(
+    let address = APIObjectReference(
       "v1", "Secret", namespace: ACMENames.account.namespace, name: ACMENames.account.name)
     let secret = try await client.get(address.path) ?? .null
     if let pem = secret.at("data", "key").string.flatMap(Base64.decode) {

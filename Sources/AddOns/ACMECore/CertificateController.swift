@@ -13,11 +13,11 @@ public struct CertificateController: Controller {
   public typealias Inspect = (_ chain: Bytes, _ hosts: [String]) -> ClosedRange<WallTime>?
 
   public let collections = [
-    FollowedCollection("v1", "Secret"), FollowedCollection("v1", "Namespace"),
-    FollowedCollection("networking.k8s.io/v1", "Ingress"),
-    FollowedCollection("networking.k8s.io/v1", "IngressClass"),
-    FollowedCollection(GatewayAPI.group + "/v1", "Gateway").optional,
-    FollowedCollection(GatewayAPI.group + "/v1", "GatewayClass").optional,
+    WatchedCollection("v1", "Secret"), WatchedCollection("v1", "Namespace"),
+    WatchedCollection("networking.k8s.io/v1", "Ingress"),
+    WatchedCollection("networking.k8s.io/v1", "IngressClass"),
+    WatchedCollection(GatewayAPI.group + "/v1", "Gateway").optional,
+    WatchedCollection(GatewayAPI.group + "/v1", "GatewayClass").optional,
   ]
   private let server: String
   private let inspect: Inspect
@@ -34,7 +34,7 @@ public struct CertificateController: Controller {
   }
 
   /// Returns the orders to place now. The caller must call `finishOrder` for each.
-  public mutating func takeOrders() -> [(order: CertificateOrder, state: OrderState)] {
+  public mutating func takeDueOrders() -> [(order: CertificateOrder, state: OrderState)] {
     exchange(&due, with: [])
   }
 

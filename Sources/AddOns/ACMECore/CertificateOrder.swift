@@ -37,10 +37,10 @@ public struct CertificateOrder: Sendable {
     }
     // Check which namespace each host is reserved for, because all namespaces share one ACME
     // account, and the CA caches host validations per account.
-    let reservations = HostReservations(in: view)
+    let reservations = HostnameReservations(in: view)
     for host in Set(requestedHosts).sorted() {
       let problem =
-        HostScope.isPattern(host)
+        HostPatternSet.isPattern(host)
         ? "HTTP validation needs exact host names, not \(host.isEmpty ? "*" : host)"
         : reservations.conflictMessage(to: host, in: [secret.namespace])
       if let problem { problems = problems.prefix(2) + [problem] } else { hosts.append(host) }
@@ -90,7 +90,7 @@ public struct CertificateOrder: Sendable {
 
   /// Returns the write that stores a certificate. It fails if someone else has replaced the Secret.
   public func secretWrite(chain: Bytes, key: Bytes) -> APIWrite {
-    let address = ObjectAddress("v1", "Secret", namespace: secret.namespace, name: secret.name)
+    let address = APIObjectReference("v1", "Secret", namespace: secret.namespace, name: secret.name)
     let fields: JSONValue = [
       "metadata": [
         "annotations": [Self.managedAnnotation: .string(server)],

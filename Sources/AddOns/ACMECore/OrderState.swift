@@ -115,7 +115,7 @@ public struct OrderState: Equatable, Sendable {
   private static func statePatch(_ value: JSONValue, for secret: ObjectKey) -> APIWrite {
     let account = ACMENames.account
     return .patch(
-      ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name),
+      APIObjectReference("v1", "Secret", namespace: account.namespace, name: account.name),
       ["data": [dataKey(for: secret): value]])
   }
 

@@ -24,12 +24,12 @@ public struct AddOn: Sendable {
   /// A cleanup that reverts the changes that the add-on's process made to user objects. It runs
   /// after the process has exited.
   public struct Cleanup: Sendable {
-    public let collections: [FollowedCollection]
+    public let collections: [WatchedCollection]
     public let writes: @Sendable (ControllerCache) -> [APIWrite]
 
-    static func deleting(_ collection: FollowedCollection) -> Cleanup {
+    static func deleting(_ collection: WatchedCollection) -> Cleanup {
       Cleanup(collections: [collection]) {
-        $0.objects(of: collection).compactMap(ObjectAddress.init).map(APIWrite.delete)
+        $0.objects(of: collection).compactMap(APIObjectReference.init).map(APIWrite.delete)
       }
     }
   }

@@ -11,7 +11,7 @@ public struct AddOnBundle: Sendable {
   /// issues.
   public var serverNames: [String] = []
   /// The Service that must accept connections before the add-on can be used.
-  public var service: (address: ObjectAddress, port: Int)?
+  public var service: (address: APIObjectReference, port: Int)?
   /// The contents of the files to write to the add-on's directory, by file name. Only their owner
   /// can access them.
   public var files: [String: String] = [:]

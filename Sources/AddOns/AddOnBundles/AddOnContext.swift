@@ -50,9 +50,10 @@ public struct AddOnContext: Sendable {
   public init() {}
 
   /// Returns the EndpointSlice that makes the add-on's process the endpoint of a Service.
-  func endpointSlice(for service: ObjectAddress, at host: String, portName: JSONValue) -> JSONValue
+  func endpointSlice(for service: APIObjectReference, at host: String, portName: JSONValue)
+    -> JSONValue
   {
-    ObjectAddress(
+    APIObjectReference(
       "discovery.k8s.io/v1", "EndpointSlice", namespace: service.namespace, name: service.name
     ).makeObject([
       "metadata": ["labels": ["kubernetes.io/service-name": .string(service.name)]],

@@ -9,8 +9,8 @@ public enum AddOnError: Error, Hashable, CustomStringConvertible {
   case unknownSetting(String, known: [String])
   case invalidSetting(String, expected: String)
   /// These objects of the bundle already exist, and the add-on did not create them.
-  case nameConflict([ObjectAddress])
-  case beingDeleted(ObjectAddress)
+  case nameConflict([APIObjectReference])
+  case beingDeleted(APIObjectReference)
   case newerVersionEnabled(Int, available: Int)
   case unreadableRecord(location: String)
 

@@ -20,12 +20,12 @@ public struct AddOnListing: Sendable {
     if failure != nil || state == .enabling || state == .disabling { isHealthy = false }
     guard let record else { return }
     let hostSuffix = record.host.isEmpty ? "" : " on \(record.host)"
-    for note in [failure, Self.advice(on: record, of: addOn)].compactMap(\.self) {
+    for note in [failure, Self.statusAdvice(on: record, of: addOn)].compactMap(\.self) {
       notes.append("\(addOn.name)\(hostSuffix): \(note)")
     }
   }
 
-  private static func advice(on record: AddOnRecord, of addOn: AddOn) -> String? {
+  private static func statusAdvice(on record: AddOnRecord, of addOn: AddOn) -> String? {
     let enable = "keelson addon enable \(addOn.name)"
     let disable = "keelson addon disable \(addOn.name)"
     return switch record.state {

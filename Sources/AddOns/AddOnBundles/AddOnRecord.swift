@@ -18,7 +18,7 @@ public struct AddOnRecord: Hashable, Sendable {
   /// The settings that the user has chosen.
   public var choices: [String: String] = [:]
   /// The objects that the add-on may have created, in creation order.
-  public var objects: [ObjectAddress] = []
+  public var objects: [APIObjectReference] = []
   /// The API path for which a GET returns 200 while the add-on's process is healthy.
   public var healthPath: String?
 
@@ -44,12 +44,12 @@ public struct AddOnRecord: Hashable, Sendable {
     self.state = state
     self.host = host
     choices = fields["choices"]?.object?.strings ?? [:]
-    objects = listed.compactMap(ObjectAddress.init(of:))
+    objects = listed.compactMap(APIObjectReference.init(of:))
     healthPath = fields["healthPath"]?.string
   }
 
-  public static func address(of name: String) -> ObjectAddress {
-    ObjectAddress("v1", "ConfigMap", namespace: "kube-system", name: "keelson-addon-\(name)")
+  public static func address(of name: String) -> APIObjectReference {
+    APIObjectReference("v1", "ConfigMap", namespace: "kube-system", name: "keelson-addon-\(name)")
   }
 
   public var configMap: JSONValue {
@@ -59,6 +59,6 @@ public struct AddOnRecord: Hashable, Sendable {
       "objects": .array(objects.map { $0.makeObject() }), "healthPath": .optionalString(healthPath),
     ]
     return Self.address(of: name).makeObject(["data": ["record": .string(fields.text())]])
-      .labelled(for: name)
+      .withAddOnLabel(for: name)
   }
 }

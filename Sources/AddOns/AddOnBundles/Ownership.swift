@@ -3,7 +3,7 @@ import KubeClientCore
 
 /// Ownership checks: an add-on changes and removes only the objects that have its label.
 extension JSONValue {
-  func labelled(for addOn: String) -> JSONValue {
+  func withAddOnLabel(for addOn: String) -> JSONValue {
     merging(["metadata": ["labels": [AddOn.label: .string(addOn)]]])
   }
 

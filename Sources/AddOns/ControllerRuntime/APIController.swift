@@ -13,7 +13,7 @@ import ReconcilerKit
 public final class APIController<Decisions: Controller & SendableMetatype> {
   /// Runs after keys have been reconciled, for effects other than API requests.
   public var afterDecision: () -> Void = {}
-  private var host: ControllerHost<Decisions>
+  private var host: ControllerStateMachine<Decisions>
   private let client: APIClient
   private let logger: Logger
   private var next: (timer: LoopTimer, time: Instant)?
@@ -22,7 +22,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
-    host = ControllerHost(decisions, seed: Machine.randomUInt64())
+    host = ControllerStateMachine(decisions, seed: Machine.randomUInt64())
     self.client = client
     self.logger = logger
   }
@@ -56,7 +56,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   /// Stores the response to a write in the cache, so that the next reconciliation sees it.
   public func recordWrite(result object: JSONValue) { host.recordWrite(result: object) }
 
-  private func handle(_ event: CollectionChange, of collection: FollowedCollection) {
+  private func handle(_ event: CollectionChange, of collection: WatchedCollection) {
     if case .interrupted(let failure) = event {
       if collection.isOptional, failure.status == 404 || failure.status == 403 {
         if !cache.hasListed(collection) { handle(.listed([]), of: collection) }
@@ -103,21 +103,21 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
             bound.value.recordWrite(result: object)
           }
         }
-        bound.value.handlePlanEnd(subject, of: key, failure: nil)
+        bound.value.handleWritesFinished(subject, of: key, failure: nil)
       } catch {
-        bound.value.handlePlanEnd(subject, of: key, failure: error)
+        bound.value.handleWritesFinished(subject, of: key, failure: error)
       }
     }
   }
 
-  private func handlePlanEnd(_ subject: String, of key: WorkKey, failure: APIFailure?) {
+  private func handleWritesFinished(_ subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure {
       // A conflict only means that the cache was stale.
       let level: LogLevel = failure.status == 409 ? .debug : .warn
       logger.log(
         level, "write request to the API server failed", ["subject": subject, "error": failure])
     }
-    host.planEnded(for: subject, of: key, failure: failure, now: Machine.now())
+    host.writesFinished(for: subject, of: key, failure: failure, now: Machine.now())
     scheduleReconcile()
   }
 

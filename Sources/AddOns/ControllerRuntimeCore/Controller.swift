@@ -12,7 +12,7 @@ public import ReconcilerKit
 /// lost in a restart.
 public protocol Controller {
   /// The collections to watch. Nothing is reconciled until all of them have been listed.
-  var collections: [FollowedCollection] { get }
+  var collections: [WatchedCollection] { get }
 
   /// Returns the keys to reconcile after an object was added, changed or removed. The cache already
   /// includes the change. The default implementation returns `.everything`, which is also
@@ -31,7 +31,7 @@ public protocol Controller {
 
   /// Handles the result of the writes in `ReconcileResult.plans` for one subject. `failure` is nil
   /// if all of them succeeded.
-  mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?)
+  mutating func writesFinished(for subject: String, of key: WorkKey, failure: APIFailure?)
 }
 
 extension Controller {
@@ -43,7 +43,7 @@ extension Controller {
 
   public func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey) {}
 
-  public func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {}
+  public func writesFinished(for subject: String, of key: WorkKey, failure: APIFailure?) {}
 }
 
 /// The result of reconciling one key.

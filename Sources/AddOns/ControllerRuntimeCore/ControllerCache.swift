@@ -12,26 +12,26 @@ public struct ControllerCache: Sendable {
 
   public private(set) var view: ClusterView
   /// The revision up to which the watch of each listed collection has reported changes.
-  private var watched: [FollowedCollection: Int64] = [:]
+  private var watched: [WatchedCollection: Int64] = [:]
 
   public init(_ view: ClusterView = ClusterView()) { self.view = view }
 
-  public func hasListed(_ collection: FollowedCollection) -> Bool { watched[collection] != nil }
+  public func hasListed(_ collection: WatchedCollection) -> Bool { watched[collection] != nil }
 
   /// Returns the objects of one namespace or of all, in the order of their keys.
-  public func objects(of collection: FollowedCollection, in namespace: String? = nil) -> [JSONValue]
+  public func objects(of collection: WatchedCollection, in namespace: String? = nil) -> [JSONValue]
   {
     view.objects(collection.storeKind, in: namespace).map { .object($0.json) }
   }
 
   /// The namespace defaults to the collection's namespace.
   public func object(
-    of collection: FollowedCollection, named name: String, in namespace: String? = nil
+    of collection: WatchedCollection, named name: String, in namespace: String? = nil
   ) -> JSONValue? {
     view[collection.key(of: name, in: namespace)].map { .object($0.json) }
   }
 
-  public func objects(of collection: FollowedCollection, controlledBy owner: JSONValue)
+  public func objects(of collection: WatchedCollection, controlledBy owner: JSONValue)
     -> [JSONValue]
   {
     let (kind, uid, namespace) = (collection.storeKind, owner.uid, owner.namespace)
@@ -41,7 +41,7 @@ public struct ControllerCache: Sendable {
   }
 
   @discardableResult
-  public mutating func apply(_ event: CollectionChange, to collection: FollowedCollection)
+  public mutating func apply(_ event: CollectionChange, to collection: WatchedCollection)
     -> [Change]
   {
     switch event {
@@ -72,7 +72,7 @@ public struct ControllerCache: Sendable {
 
   /// Stores or removes an object, unless the cache has a later version of it.
   private mutating func store(
-    _ value: JSONValue, isRemoved: Bool, in collection: FollowedCollection
+    _ value: JSONValue, isRemoved: Bool, in collection: WatchedCollection
   ) -> Change? {
     var object = AnyKind.Object(value: value)
     // List items have no `apiVersion` or `kind`.
@@ -86,7 +86,7 @@ public struct ControllerCache: Sendable {
   }
 }
 
-extension FollowedCollection {
+extension WatchedCollection {
   /// The kind under which a `ClusterView` stores this collection's objects.
   public var storeKind: Kind {
     Kind.storedKind(apiVersion: apiVersion, name: kind)

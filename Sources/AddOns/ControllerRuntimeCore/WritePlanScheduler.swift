@@ -25,7 +25,7 @@ struct WritePlanScheduler: Sendable {
 
   /// Starts the requested plans that may run now. Returns their subjects, and the earliest time at
   /// which the backoff of another subject ends.
-  mutating func startPlans(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
+  mutating func startDuePlans(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
     started: [String], retryTime: Instant?
   ) {
     var states = (subjects[key] ?? [:]).filter { $1.isRunning || requested.contains($0) }

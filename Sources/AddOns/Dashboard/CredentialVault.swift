@@ -26,7 +26,7 @@ struct CredentialVault: Sendable {
         431, "", "credentials for the dashboard must not exceed \(Self.entryBytesMax) bytes")
     }
     let key = storeKey(of: secret)
-    let sealed = Self.sealingKey(of: secret).seal(text, context: key)
+    let sealed = Self.encryptionKey(of: secret).seal(text, context: key)
     let lease = try await store.leaseGrant(ttl: seconds).id
     let puts = [
       PutRequest(key: key, value: sealed, lease: lease),
@@ -38,8 +38,8 @@ struct CredentialVault: Sendable {
   /// Returns nil for a secret that is unknown or has expired.
   func credentials(under secret: String) async throws -> DashboardCredentials? {
     let key = storeKey(of: secret)
-    guard let entry = try await entry(at: key),
-      let text = Self.sealingKey(of: secret).open(entry.value, context: key),
+    guard let entry = try await readKeyValue(at: key),
+      let text = Self.encryptionKey(of: secret).open(entry.value, context: key),
       let credentials = DashboardCredentials(decoding: text),
       Machine.wallTime() < credentials.expiry
     else { return nil }
@@ -56,7 +56,7 @@ struct CredentialVault: Sendable {
 
   /// Tries a serializable read first, so that the dashboard can still show a store that has lost
   /// quorum.
-  private func entry(at key: Bytes) async throws -> KeyValue? {
+  private func readKeyValue(at key: Bytes) async throws -> KeyValue? {
     var request = RangeRequest(key: key)
     request.serializable = true
     if let entry = try await store.range(request).kvs.first { return entry }
@@ -67,7 +67,7 @@ struct CredentialVault: Sendable {
     Bytes(prefix + Hex.encode(Digest.hash(Bytes("name:" + secret), .sha256)))
   }
 
-  private static func sealingKey(of secret: String) -> SymmetricKey {
+  private static func encryptionKey(of secret: String) -> SymmetricKey {
     guard let key = SymmetricKey(Digest.hash(Bytes("seal:" + secret), .sha256)) else {
       preconditionFailure("a SHA-256 hash is as long as a key")
     }

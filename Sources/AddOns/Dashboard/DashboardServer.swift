@@ -18,7 +18,7 @@ public struct DashboardServer: DashboardService {
   private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
   private let why: WhyCommandReport
-  private let plan: PlanReport
+  private let plan: PlanCommandReport
   private let keys: StoreKeysReport
 
   /// `certificateCheck` determines the state of each certificate in `certificates`, which
@@ -34,7 +34,7 @@ public struct DashboardServer: DashboardService {
     explain: @escaping @Sendable (ExplanationInputs) async throws -> Explanation,
     plan: @escaping @Sendable (DashboardRequest) async throws -> JSONValue
   ) {
-    self.plan = PlanReport(plan: plan)
+    self.plan = PlanCommandReport(plan: plan)
     keys = StoreKeysReport(store: store)
     sessions = DashboardSessions(store: store)
     members = MemberStatusCache(store: store, connect: connect)

@@ -39,7 +39,7 @@ struct DashboardSessions: Sendable {
     }
     // The secret starts with the user's `SessionQuota` identifier, so that the session counts
     // against the same quota as the link.
-    let owner = try await quota.admittedOwnerID(context.user)
+    let owner = try await quota.checkQuotaAndGetOwnerID(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(
       DashboardCredentials(of: context.request), under: secret, owner: owner, for: Self.linkSeconds)

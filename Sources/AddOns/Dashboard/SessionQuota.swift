@@ -22,7 +22,7 @@ struct SessionQuota: Sendable {
 
   /// Returns the owner identifier against which a user's entries count. Throws 429 if the quota is
   /// exhausted.
-  func admittedOwnerID(_ user: UserInfo) async throws -> String {
+  func checkQuotaAndGetOwnerID(_ user: UserInfo) async throws -> String {
     // All service accounts of a namespace count as one owner, because a team can create any number
     // of them.
     let namespace = user.name.removingPrefix("system:serviceaccount:")?.split(atFirst: ":")?.before

@@ -29,7 +29,7 @@ actor WhyCommandReport {
     }
     requestCount += 1
     defer { requestCount -= 1 }
-    let evidence = try Self.evidence(about: subject, for: context)
+    let evidence = try Self.explanationInputs(about: subject, for: context)
     let explanation = try await explain(evidence)
     return [
       "sentence": .string(explanation.sentence), "details": .string(explanation.details),
@@ -63,7 +63,7 @@ actor WhyCommandReport {
     return found.withKindName(as: kind)
   }
 
-  private static func evidence(about subject: StoredObject, for context: DashboardRequest)
+  private static func explanationInputs(about subject: StoredObject, for context: DashboardRequest)
     throws(APIStatus) -> ExplanationInputs
   {
     do {

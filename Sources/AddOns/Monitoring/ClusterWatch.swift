@@ -127,7 +127,7 @@ final class ClusterWatch {
     then completion: @escaping (Value) -> Void
   ) {
     let copies = copies
-    loop.offload(
+    loop.runInBackground(
       to: worker, { work(ClusterObjects(copies.mapValues(\.objects))) }, completion: completion)
   }
 }

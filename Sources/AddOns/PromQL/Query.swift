@@ -30,8 +30,8 @@ public struct Query: Sendable {
     let evaluator = Evaluator(source: source, span: time...time, limits: limits)
     switch type {
     case .string: return .string(expression.string)
-    case .scalar: return .scalar(try evaluator.scalars(of: expression, at: steps)[0])
-    case .vector: return .vector(try evaluator.series(of: expression, at: steps))
+    case .scalar: return .scalar(try evaluator.evaluateScalars(of: expression, at: steps)[0])
+    case .vector: return .vector(try evaluator.evaluateSeries(of: expression, at: steps))
     case .matrix: return .matrix(try evaluator.samples(of: expression.range, at: steps))
     }
   }
@@ -43,7 +43,7 @@ public struct Query: Sendable {
   ) throws -> [TimeSeries] {
     let steps = EvaluationSteps(from: span.lowerBound, through: span.upperBound, by: step)
     let evaluator = Evaluator(source: source, span: span, limits: limits)
-    return try evaluator.series(of: expression, at: steps).sortedByLabels()
+    return try evaluator.evaluateSeries(of: expression, at: steps).sortedByLabels()
   }
 }
 

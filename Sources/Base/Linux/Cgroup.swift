@@ -56,7 +56,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
         do throws(Errno) {
           let enabled = try Files.read(path).text.split(whereSeparator: \.isWhitespace)
           if enabled.contains(Substring(controller)) { continue }
-          try enable(controller, in: level)
+          try enableController(controller, in: level)
         } catch {
           return DelegationFailure(controller: controller, path: path, cause: error)
         }
@@ -67,7 +67,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
 
   /// Enables a controller for the children of a cgroup. That fails if the cgroup has processes,
   /// except in the host's root cgroup, so those in a container's root cgroup are moved to a child.
-  private func enable(_ controller: String, in cgroup: String) throws(Errno) {
+  private func enableController(_ controller: String, in cgroup: String) throws(Errno) {
     // A process can fork while the others are moved.
     var attemptsLeft = 8
     while true {

@@ -26,7 +26,7 @@ extension Files {
 
   /// Tells the file system that future subdirectories of this directory are unrelated, so that it
   /// allocates them apart (the attribute `T` of chattr(1)). It is a hint that only ext4 uses.
-  public static func markAsTopDirectory(in path: String) {
+  public static func setExt4TopDirectoryFlag(in path: String) {
     unsafe clinux_spread_directories(path)
   }
 
@@ -64,7 +64,7 @@ extension Files {
 
   /// Returns the error if a file's file system is read-only or has failed. Nothing is written.
   /// After an error, ext4 rejects writes although its mount options may still say `rw`.
-  public static func writeFailure(ofExisting path: String) -> Errno? {
+  public static func openForWritingError(ofExisting path: String) -> Errno? {
     do throws(Errno) {
       _ = try open(path, .write)
       return nil

@@ -24,8 +24,8 @@ public final class APIServer {
   private let host: CoreHost<APICore>
   private let usage: NodeUsageFetcher
   private let agents: HTTPClient?
-  private let externalCaller: OutboundCaller
-  private let frontProxy: FrontProxy
+  private let externalCaller: OutboundHTTPClient
+  private let frontProxy: FrontProxyClient
   private let auditLog: AuditLog?
   private var storeCaller: StoreEffectExecutor?
   private var dispatcher: RequestDispatcher?
@@ -76,8 +76,8 @@ public final class APIServer {
     usage = NodeUsageFetcher(settings: agentSettings, loop: loop, logger: logger) {
       host.enqueue(.shellResponded($0, .usage($1)))
     }
-    externalCaller = OutboundCaller(workers: workers, loop: loop)
-    frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
+    externalCaller = OutboundHTTPClient(workers: workers, loop: loop)
+    frontProxy = FrontProxyClient(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
     // `APICore` and the history share one connection, so that the store sends the events of their
     // watches together.
@@ -109,7 +109,7 @@ public final class APIServer {
     }
     if host.core.issuerProblems != nil {
       issuerChecks = loop.scheduleRepeating(every: .seconds(5)) {
-        ProcessProblems.set(host.core.issuerProblems ?? [], of: "issuer")
+        ProcessProblemsFile.set(host.core.issuerProblems ?? [], of: "issuer")
       }
     }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
@@ -217,7 +217,7 @@ public final class APIServer {
     case .body(let id, let bytes, let isLast): responses?.sendBody(id, bytes, isLast: isLast)
     case .abort(let id): responses?.abort(id)
     case .callShell(let id, let request): perform(request, for: id)
-    case .handOver(let id, let fields): dispatcher?.markRelayed(id, adding: fields)
+    case .handOver(let id, let fields): dispatcher?.markProxied(id, adding: fields)
     case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.forwardRequest(id, request)
     case .proxy(let id, let request): upstreams?.forwardRequest(id, request)
@@ -228,7 +228,7 @@ public final class APIServer {
       let reason = "it is disabled on this API server; see 'keelson help history'"
       dispatcher?.respond(id, HistoryRequest.unavailable(reason).response)
     case .decodeObjects(let page):
-      loop.offload(to: workers) {
+      loop.runInBackground(to: workers) {
         page.decodeObjects()
       } completion: { [host] objects in
         host.enqueue(.objectsDecoded(objects))
@@ -283,7 +283,7 @@ public final class APIServer {
   }
 
   private func runOnWorker(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {
-    loop.offload(to: workers) {
+    loop.runInBackground(to: workers) {
       body()
     } completion: { [host] response in
       host.enqueue(.shellResponded(id, response))

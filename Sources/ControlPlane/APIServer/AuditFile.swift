@@ -32,7 +32,7 @@ public struct AuditFile: Sendable {
     }
     var rest = lines[...]
     while !rest.isEmpty {
-      let file = try openReplacingForeignFile()
+      let file = try openRotatingIfAccessDenied()
       try file.lock()
       let status = try file.status()
       // A pipe or a device has no size limit.
@@ -63,7 +63,7 @@ public struct AuditFile: Sendable {
 
   /// Opens the file, and first rotates it if access is denied. logrotate may have created a new
   /// file that only root can write.
-  private func openReplacingForeignFile() throws(Errno) -> FileDescriptor {
+  private func openRotatingIfAccessDenied() throws(Errno) -> FileDescriptor {
     do throws(Errno) {
       return try open()
     } catch .accessDenied where (try? Files.status(path).kind) == .file {

@@ -58,13 +58,13 @@ final class AuditLog {
     guard !isWriting, !backlog.isEmpty else { return }
     let batch = backlog
     (backlog, backlogBytes, isWriting, hasOverflowed) = ([], 0, true, false)
-    loop.offload(to: writer) { [file] () -> Errno? in
+    loop.runInBackground(to: writer) { [file] () -> Errno? in
       do throws(Errno) { try file.append(batch.map { $0.jsonLine() }) } catch { return error }
       return nil
     } completion: { [self] failure in
       isWriting = false
       if let failure { recordDropped(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
-      if !isFailing { ProcessProblems.set([], of: "audit") }
+      if !isFailing { ProcessProblemsFile.set([], of: "audit") }
       writeBacklog()
     }
   }
@@ -77,7 +77,7 @@ final class AuditLog {
       let problem = OperationalProblem(
         .other, "audit events are being dropped: \(reason)",
         fix: "check the disk and the permissions of --audit-log-path")
-      ProcessProblems.set([problem], of: "audit")
+      ProcessProblemsFile.set([problem], of: "audit")
     }
     isFailing = true
   }

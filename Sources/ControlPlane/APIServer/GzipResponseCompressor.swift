@@ -130,7 +130,7 @@ final class GzipResponseCompressor {
     let slice = pending.backlog.prefix(Limits.sliceBytes)
     pending.backlog = pending.backlog.dropFirst(slice.count)
     let isLast = pending.isComplete && pending.backlog.isEmpty
-    loop.offload(to: workers) { () -> (Bytes, Deflater) in
+    loop.runInBackground(to: workers) { () -> (Bytes, Deflater) in
       var deflater = deflater
       let compressed = deflater.deflate(slice, isLast: isLast)
       return (compressed, deflater)

@@ -8,7 +8,7 @@ import Transport
 /// Sends requests to many node agents with limited concurrency and collects their complete
 /// responses. Use it only on the loop's thread.
 final class NodeAgentRequestBatch {
-  private let requests: [AgentRequest]
+  private let requests: [NodeAgentRequest]
   private let client: HTTPClient
   private let completion: ([OutboundCall.Outcome]) -> Void
   private let deadline = Machine.now() + .seconds(15)
@@ -22,7 +22,7 @@ final class NodeAgentRequestBatch {
   /// Calls `completion` once, with one outcome for each request, in order. `client` is nil if this
   /// API server has no client certificate for node agents.
   static func sendAll(
-    _ requests: [AgentRequest], by client: HTTPClient?,
+    _ requests: [NodeAgentRequest], by client: HTTPClient?,
     completion: @escaping ([OutboundCall.Outcome]) -> Void
   ) {
     guard let client else {
@@ -33,7 +33,7 @@ final class NodeAgentRequestBatch {
   }
 
   private init(
-    _ requests: [AgentRequest], client: HTTPClient,
+    _ requests: [NodeAgentRequest], client: HTTPClient,
     completion: @escaping ([OutboundCall.Outcome]) -> Void
   ) {
     self.requests = requests

@@ -16,7 +16,7 @@ final class NodeUsageFetcher {
   private let logger: Logger
   /// One connection for each recently queried node, because a handshake costs far more than a
   /// request.
-  private var connections: [String: (agent: AgentRequest, client: HTTPClient)] = [:]
+  private var connections: [String: (agent: NodeAgentRequest, client: HTTPClient)] = [:]
 
   /// A reused connection that does not respond within this time is replaced once by a new one.
   private static let timeout = Duration.seconds(5)
@@ -39,7 +39,7 @@ final class NodeUsageFetcher {
     }
   }
 
-  func requestUsage(_ agents: [AgentRequest], for id: RequestID) {
+  func requestUsage(_ agents: [NodeAgentRequest], for id: RequestID) {
     host.enqueue(.requested(id, agents))
   }
 
@@ -48,7 +48,7 @@ final class NodeUsageFetcher {
     for node in connections.keys { disconnect(node) }
   }
 
-  private func fetchUsage(_ agent: AgentRequest) {
+  private func fetchUsage(_ agent: NodeAgentRequest) {
     let node = agent.node
     guard let settings else {
       return reportFetchFailure(node, "this API server has no client certificate for node agents")
@@ -89,7 +89,7 @@ final class NodeUsageFetcher {
   }
 
   private func reportFetchFailure(
-    _ node: String, _ reason: String, as outcome: UsageCollector.Outcome = .failed
+    _ node: String, _ reason: String, as outcome: UsageCollector.NodeFetchResult = .failed
   ) {
     logger.warn("failed to fetch node metrics", ["node": node, "reason": reason])
     host.enqueue(.fetched(node: node, outcome))

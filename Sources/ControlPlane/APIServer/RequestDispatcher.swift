@@ -104,7 +104,7 @@ final class RequestDispatcher {
   // MARK: - Responses
 
   /// Marks the request as relayed, so that `APICore` is notified of its response's progress.
-  func markRelayed(_ id: RequestID, adding fields: HeaderFields) {
+  func markProxied(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
     // The upstream server performs the WebSocket handshake.
     requests[id]?.handshake = nil

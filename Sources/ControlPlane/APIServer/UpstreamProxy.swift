@@ -26,7 +26,7 @@ final class UpstreamProxy {
     let wantsUpgrade: Bool
     /// The request to a node agent. Nil for pods and extension API servers, whose failures are not
     /// cluster failures and are not logged.
-    let agent: AgentRequest?
+    let agent: NodeAgentRequest?
     var hasHead = false
   }
 
@@ -50,7 +50,7 @@ final class UpstreamProxy {
     self.logger = logger
   }
 
-  func forwardRequest(_ id: RequestID, _ request: AgentRequest) {
+  func forwardRequest(_ id: RequestID, _ request: NodeAgentRequest) {
     guard let agentTLS else {
       return respondWithInternalError(
         id,
@@ -67,7 +67,7 @@ final class UpstreamProxy {
       to: .init(address, named: request.node), headTimeout: Timeouts.agentHead
     ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
-      stream: stream, relayedResponse: AgentResponse(to: request),
+      stream: stream, relayedResponse: NodeAgentResponse(to: request),
       wantsUpgrade: !request.fields.isEmpty, agent: request)
   }
 
@@ -92,15 +92,17 @@ final class UpstreamProxy {
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
   }
 
-  func forwardRequest(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
-    do throws(FrontProxy.SetupError) {
+  func forwardRequest(
+    _ id: RequestID, _ extensionCall: ExtensionServerRequest, through proxy: FrontProxyClient
+  ) {
+    do throws(FrontProxyClient.SetupError) {
       streams[id] = ProxiedRequest(
-        stream: try proxy.stream(extensionCall) { [weak self] in
+        stream: try proxy.startStreamingCall(extensionCall) { [weak self] in
           self?.handleStreamEvent($0, for: id)
-        }, relayedResponse: ExtensionResponse(),
+        }, relayedResponse: ExtensionServerResponse(),
         wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
-      dispatcher.respond(id, ExtensionResponse().failureResponse(error.text))
+      dispatcher.respond(id, ExtensionServerResponse().failureResponse(error.text))
     }
   }
 

@@ -21,7 +21,7 @@ extension APICore {
 
   mutating func startInternalRequests() {
     guard !isStopping else { return }
-    checkExtensions()
+    startDueAvailabilityChecks()
     if let request = issuerKeys?.startFetchIfDue(now: now.instant) {
       sendInternalRequest(request, for: .issuerKeys)
     }
@@ -30,7 +30,7 @@ extension APICore {
   mutating func handleResponse(_ internalRequest: InternalRequest, _ response: ShellResponse) {
     switch internalRequest {
     case .extensionCheck(let check):
-      finishCheck(check.spec) { check.apply(response.outcomes, to: &$0) }
+      finishAvailabilityCheck(check.spec) { check.apply(response.outcomes, to: &$0) }
     case .issuerKeys:
       switch issuerKeys?.handle(response, now: now.instant) {
       case .send(let request): sendInternalRequest(request, for: .issuerKeys)
@@ -39,7 +39,7 @@ extension APICore {
           let text = "failed to fetch the OIDC issuer's signing keys"
           emit(.log(LogMessage(isWarning: true, text: text, fields: [["reason", failure]])))
         }
-        for id in waiting { advanceRequest(id) }
+        for id in waiting { runRequestHandlers(id) }
       case nil: break
       }
     }

@@ -20,7 +20,7 @@ extension APICore {
       return respond(
         id, APIStatus.badRequest("a header has \(String.combiningMarksMessage)").response)
     }
-    advanceRequest(RequestState(id: id, request: request, info: info, arrived: now))
+    runRequestHandlers(RequestState(id: id, request: request, info: info, arrived: now))
   }
 
   mutating func removeRequest(_ id: RequestID) {
@@ -46,14 +46,14 @@ extension APICore {
   }
 
   /// Runs the handlers for the request and performs the action that they return.
-  mutating func advanceRequest(_ id: RequestID) {
+  mutating func runRequestHandlers(_ id: RequestID) {
     // Removing the request's state avoids a copy, which would cost as much as many handlers do.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
-    advanceRequest(exchange)
+    runRequestHandlers(exchange)
   }
 
   /// The caller must have removed the request's state from `exchanges`.
-  private mutating func advanceRequest(_ removed: consuming RequestState) {
+  private mutating func runRequestHandlers(_ removed: consuming RequestState) {
     var exchange = removed
     let id = exchange.id
     crashContext.set(exchange.request.method, exchange.info.target.path)
@@ -66,7 +66,7 @@ extension APICore {
       verdict = decided
     } catch {
       // A request rejected by a stale cache may be valid against the store.
-      if exchange.isFresh || RequestRouter.isIndependentOfView(error) {
+      if exchange.isFresh || RequestRouter.isErrorIndependentOfCache(error) {
         return sendFinalResponse(id, error.response, exchange.warnings)
       }
       verdict = .refresh
@@ -114,7 +114,7 @@ extension APICore {
       exchanges[id]?.pendingShellRequest = shellRequest
       exchanges[id]?.lastResult = nil
       emit(.callShell(id, shellRequest))
-    case .awaitKeys: issuerKeys?.wait(id)
+    case .awaitKeys: issuerKeys?.addWaiter(id)
     case .select(let selection): requeue(selecting: selection, id)
     case .watch(let plan) where cache.isBackfilling && !hub.canStart(plan, in: cache):
       awaitingBackfill.append(id)
@@ -128,7 +128,7 @@ extension APICore {
       stream.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
       lists.open(id, stream)
-      sendSlice(of: id)
+      sendNextResponseBatch(of: id)
     case .forward(let request):
       handOverToShell(id)
       emit(.forward(id, request))
@@ -146,7 +146,7 @@ extension APICore {
   }
 
   private mutating func waitForRevision(_ id: RequestID, for revision: Int64) {
-    guard revision > cache.revision else { return advanceRequest(id) }
+    guard revision > cache.revision else { return runRequestHandlers(id) }
     waiting[id] = revision
     cache.requestRevision(revision)
   }
@@ -163,7 +163,7 @@ extension APICore {
       issuerKeys?.addWaitingRequest(token, claims: claims, signedByOneOf: keys)
     }
     exchanges[id]?.lastResult = .shell(result)
-    advanceRequest(id)
+    runRequestHandlers(id)
   }
 
   // MARK: - Freshness
@@ -203,7 +203,7 @@ extension APICore {
     exchange.storeRevision = revision
     if revision <= cache.revision {
       exchange.isFresh = true
-      return advanceRequest(exchange)
+      return runRequestHandlers(exchange)
     }
     let waitsBriefly = exchange.waitsBriefly
     if waitsBriefly { exchange.waitsBriefly = false } else { exchange.isFresh = true }
@@ -215,20 +215,20 @@ extension APICore {
 
   /// Resumes the requests in `briefWaiters`, even if the cache has not yet reached the revision
   /// that they wait for.
-  mutating func resumeSameStepWaiters() {
+  mutating func resumeBrieflyWaitingRequests() {
     guard !briefWaiters.isEmpty else { return }
     let ids = exchange(&briefWaiters, with: [])
-    for id in ids where waiting.removeValue(forKey: id) != nil { advanceRequest(id) }
+    for id in ids where waiting.removeValue(forKey: id) != nil { runRequestHandlers(id) }
   }
 
   mutating func handleReadResult(_ id: RequestID, _ result: StoreResult) {
     switch result {
     case .range(let response):
       exchanges[id]?.lastResult = .range(response)
-      advanceRequest(id)
+      runRequestHandlers(id)
     case .rejected(.compacted):
       exchanges[id]?.lastResult = .compacted
-      advanceRequest(id)
+      runRequestHandlers(id)
     case .rejected(let status): handleReadFailure(id, status.text, Self.apiStatus(of: status))
     case .unknown:
       let text = "the store did not respond"
@@ -242,7 +242,7 @@ extension APICore {
     guard let exchange = exchanges[id] else { return }
     guard exchange.probesStore else { return respond(id, status.response) }
     exchanges[id]?.lastResult = .storeFailed(reason)
-    advanceRequest(id)
+    runRequestHandlers(id)
   }
 
   // MARK: - Commits
@@ -267,7 +267,7 @@ extension APICore {
     {
       while let first = writeQueues[key]?.first, !isAwaitingResponse(first) {
         _ = writeQueues[key]?.popFirst()
-        if let next = writeQueues[key]?.first { advanceRequest(next) }
+        if let next = writeQueues[key]?.first { runRequestHandlers(next) }
       }
       if writeQueues[key]?.isEmpty == true { writeQueues[key] = nil }
     }

@@ -9,7 +9,7 @@ extension APICore {
   mutating func finalizeResponse(_ effect: consuming Effect) -> Effect {
     switch consume effect {
     case .respond(let id, var response):
-      addResponseFields(flows.finish(id), of: id, to: &response.fields)
+      addResponseFields(flows.finishRequest(id), of: id, to: &response.fields)
       audit?.recordResponse(id, response, at: now.wall)
       return .respond(id, response)
     case .head(let id, let status, var fields):
@@ -28,7 +28,7 @@ extension APICore {
   }
 
   mutating func finishRequest(_ id: RequestID) {
-    flows.finish(id)
+    flows.finishRequest(id)
     audit?.recordEnd(id, at: now.wall)
   }
 
@@ -47,11 +47,11 @@ extension APICore {
   mutating func handOverToShell(_ id: RequestID, adding fields: HeaderFields) {
     removeRequest(id)
     var fields = fields
-    addResponseFields(flows.finish(id), of: id, to: &fields)
+    addResponseFields(flows.finishRequest(id), of: id, to: &fields)
     emit(.handOver(id, fields))
   }
 
-  mutating func auditRelayProgress(_ id: RequestID, _ progress: RelayProgress) {
+  mutating func auditProxyProgress(_ id: RequestID, _ progress: ProxyResponseProgress) {
     switch progress {
     case .started(let status): audit?.recordResponseStart(id, APIResponse(status), at: now.wall)
     case .ended: audit?.recordEnd(id, at: now.wall)

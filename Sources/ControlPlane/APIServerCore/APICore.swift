@@ -49,11 +49,11 @@ public struct APICore: Core, Sendable {
     case store(StoreEvent)
     case shellResponded(RequestID, ShellResponse)
     /// The progress of a response that `APIServer` relays from another server.
-    case relayed(RequestID, RelayProgress)
+    case relayed(RequestID, ProxyResponseProgress)
     /// `APIServer` has rejected a request without reading all of it.
     indirect case rejected(APIRequest, APIResponse)
     /// The result of `decodeObjects`.
-    case objectsDecoded(PageObjects)
+    case objectsDecoded(DecodedListPage)
     case tick
     /// No more requests will arrive. Watches end, so that clients move to another API server.
     case stop
@@ -73,14 +73,14 @@ public struct APICore: Core, Sendable {
     case callShell(RequestID, ShellRequest)
     /// The next effect passes the request to `APIServer`, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)
-    case forward(RequestID, AgentRequest)
+    case forward(RequestID, NodeAgentRequest)
     case proxy(RequestID, ProxyRequest)
     /// `APIServer` proxies the request to an extension API server.
-    case delegate(RequestID, ExtensionCall)
+    case delegate(RequestID, ExtensionServerRequest)
     indirect case page(RequestID, DashboardRequest)
     indirect case history(RequestID, HistoryRequest)
     /// `APIServer` calls `decodeObjects()` on another thread, and responds with `objectsDecoded`.
-    case decodeObjects(ListedPage)
+    case decodeObjects(UndecodedListPage)
     /// Requests a `tick` no later than this time. Each call of `step` repeats this effect.
     case wake(at: Instant)
     case log(LogMessage)
@@ -90,7 +90,7 @@ public struct APICore: Core, Sendable {
     case stopped
   }
 
-  public enum RelayProgress: Sendable {
+  public enum ProxyResponseProgress: Sendable {
     case started(StatusCode)
     case ended
   }
@@ -98,7 +98,7 @@ public struct APICore: Core, Sendable {
   enum StoreCallPurpose: Sendable {
     case list
     case freshness([RequestID])
-    case commit(RequestID, PendingCommit, WritePipeline.TransactionTicket)
+    case commit(RequestID, PendingCommit, SharedKeyWritePipeline.TransactionHandle)
     case read(RequestID)
     case eventLease
   }
@@ -124,7 +124,7 @@ public struct APICore: Core, Sendable {
   var sliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]
   var internalIDCount: UInt64 = 0
-  var hub = APIWatchHub()
+  var hub = WatchDispatcher()
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: RequestState] = [:]
@@ -153,7 +153,7 @@ public struct APICore: Core, Sendable {
   /// Queues of requests that contend for a key. The first in each commits; the others wait until
   /// it has its response.
   var writeQueues: [Bytes: Deque<RequestID>] = [:]
-  var pipeline = WritePipeline()
+  var pipeline = SharedKeyWritePipeline()
   var purposes: [StoreCallID: StoreCallPurpose] = [:]
   var random: PRNG
   var now = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
@@ -199,7 +199,7 @@ public struct APICore: Core, Sendable {
       handle(event)
       crashContext.clear()
     }
-    resumeSameStepWaiters()
+    resumeBrieflyWaitingRequests()
     processDeadlines()
     effects += outgoing
     outgoing.removeAll(keepingCapacity: true)
@@ -221,7 +221,7 @@ public struct APICore: Core, Sendable {
     case .writable(let id):
       stalled.stopTracking(id)
       hub.markWritable(id)
-      if lists.markWritable(id) { sharing.enqueue(id, flows.chargeTarget(of: id)) }
+      if lists.markWritable(id) { sharing.enqueue(id, flows.flowIdentity(of: id)) }
     case .store(.completed(let call, let result)): handleStoreResult(call, result)
     case .store(.delivered(let watch, let delivery)):
       if watch == cache.backfillWatch {
@@ -230,7 +230,7 @@ public struct APICore: Core, Sendable {
         // Only the current watch is handled. Late deliveries from cancelled watches are ignored.
         perform(cache.handle(delivery, now: now.instant, random: &random))
       }
-    case .relayed(let id, let progress): auditRelayProgress(id, progress)
+    case .relayed(let id, let progress): auditProxyProgress(id, progress)
     case .rejected(let request, let response): auditRejected(request, response)
     case .shellResponded(let id, let result):
       if hub.contains(id) {
@@ -294,8 +294,8 @@ public struct APICore: Core, Sendable {
     startInternalRequests()
     dispatchQueued()
     renewEventLease()
-    emit(hub.tick(now, in: cache))
-    while let id = hub.newlyListing.popFirst() { sharing.enqueue(id, flows.chargeTarget(of: id)) }
+    emit(hub.servePendingWatches(now, in: cache))
+    while let id = hub.newlyListing.popFirst() { sharing.enqueue(id, flows.flowIdentity(of: id)) }
     hub.messages.removeExpired(now.instant)
     if let due = nextDue { emit(.wake(at: due)) }
     let hasStopped = isStopping && requestCount == 0
@@ -339,7 +339,7 @@ public struct APICore: Core, Sendable {
     for id in waitDeadlines.filter({ $0.value <= now.instant }).keys.sorted() {
       waitDeadlines[id] = nil
       waiting[id] = nil
-      advanceRequest(id)
+      runRequestHandlers(id)
     }
   }
 
@@ -360,7 +360,7 @@ public struct APICore: Core, Sendable {
     case .list: perform(cache.handle(list: result, now: now.instant, random: &random))
     case .freshness(let ids): handleStoreRevision(ids, result)
     case .commit(let id, let commit, let ticket):
-      pipeline.complete(ticket, with: result)
+      pipeline.completeTransaction(ticket, with: result)
       handleCommitResult(id, commit, result)
     case .read(let id): handleReadResult(id, result)
     case .eventLease: handleEventLeaseResult(result)
@@ -416,7 +416,7 @@ public struct APICore: Core, Sendable {
   private mutating func resumeAfterBackfill() {
     guard !cache.isBackfilling else { return }
     let ids = exchange(&awaitingBackfill, with: [])
-    for id in ids where isAwaitingResponse(id) { advanceRequest(id) }
+    for id in ids where isAwaitingResponse(id) { runRequestHandlers(id) }
   }
 
   /// Resumes watches and waiting requests after the cache has reached a new revision.
@@ -427,13 +427,13 @@ public struct APICore: Core, Sendable {
     }
     access.apply(update.changes)
     flows.apply(update.changes, in: cache.view)
-    updateExtensions(update.changes)
+    updateExtensionAPIs(update.changes)
     emit(hub.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     for id in waiting.filter({ $0.value <= cache.revision }).keys.sorted() {
       waiting[id] = nil
       waitDeadlines[id] = nil
-      advanceRequest(id)
+      runRequestHandlers(id)
     }
   }
 }

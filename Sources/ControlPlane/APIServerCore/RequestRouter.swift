@@ -49,8 +49,8 @@ enum RequestRouter {
   static func routeRequest(
     _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
-    if exchange.info.resource == nil, exchange.info.target.path == DelegatedStep.path {
-      return try DelegatedAdmission.handleRequest(&exchange, serving, &context)
+    if exchange.info.resource == nil, exchange.info.target.path == DelegatedAdmissionRequest.path {
+      return try ComponentWriteAdmission.handleRequest(&exchange, serving, &context)
     }
     if !exchange.isAuthorized {
       try checkTimeout(exchange.info)
@@ -65,7 +65,7 @@ enum RequestRouter {
       if exchange.info.target.path == "/metrics" { return try serveMetrics(exchange) }
       return try NonResourceHandler.handleRequest(&exchange, serving)
     }
-    if DeletedPodSearch.serves(resource) {
+    if DeletedPodSearch.handlesResource(resource) {
       return try DeletedPodSearch.handleRequest(exchange, resource, serving)
     }
     if let verdict = try serving.unreadable.handleRequest(exchange, serving) { return verdict }
@@ -140,7 +140,7 @@ enum RequestRouter {
   }
 
   /// Whether the error is caused by the request itself, so that a newer cache cannot change it.
-  static func isIndependentOfView(_ status: APIStatus) -> Bool {
+  static func isErrorIndependentOfCache(_ status: APIStatus) -> Bool {
     [400, 401, 405, 406, 413, 415].contains(status.code)
   }
 }

@@ -44,14 +44,14 @@ public struct RequestState: Sendable {
   public var progress = 0
   var list: ListProgress?
   /// The progress of matching a list's selector against the cached objects.
-  @IndirectOptional var selection: ListSelection?
+  @IndirectOptional var selection: IncrementalListScan?
   /// The response format for a single object. It is cached because the handler runs twice.
   var representation: ResponseFormat?
 
   /// The request info with its custom resource resolved. The resource may change while the request
   /// waits.
   var resolved: RequestInfo?
-  @IndirectOptional var custom: CustomResourceProgress?
+  @IndirectOptional var custom: CustomResourceRequestState?
 
   private final class OriginalRequest: Sendable {
     let id: RequestID
@@ -131,15 +131,15 @@ public indirect enum HandlerAction: Sendable {
   /// Runs the handler again after the next fetch of the OIDC issuer's keys.
   case awaitKeys
   /// Runs the handler again with this selection, after other requests have had their time slices.
-  case select(ListSelection)
+  case select(IncrementalListScan)
   /// Responds with a list, streamed in slices if it is large.
   case list(ListStream)
-  case watch(WatchPlan)
+  case watch(WatchParameters)
   /// Passes the request to `APIServer`, which relays bytes between a node agent and the client.
-  case forward(AgentRequest)
+  case forward(NodeAgentRequest)
   case proxy(ProxyRequest)
   /// Passes the request to `APIServer`, which proxies it to an extension API server.
-  case delegate(ExtensionCall)
+  case delegate(ExtensionServerRequest)
   case page(DashboardRequest)
   /// `APIServer` responds from the cluster history.
   case history(HistoryRequest)
@@ -181,13 +181,13 @@ public enum ShellRequest: Equatable, Sendable {
   case sign(claims: Bytes)
   case metrics
   /// Fetches the resource usage of these agents' nodes and pods.
-  case usage([AgentRequest])
+  case usage([NodeAgentRequest])
   /// Sends these calls concurrently, and returns the outcomes together.
   case call([OutboundCall])
   /// Like `call`, but sends the calls as the front proxy.
-  case callExtensions([ExtensionCall])
+  case callExtensions([ExtensionServerRequest])
   /// Like `call`, but sends requests to node agents.
-  case callAgents([AgentRequest])
+  case callAgents([NodeAgentRequest])
 }
 
 public enum ShellResponse: Hashable, Sendable {
@@ -204,7 +204,7 @@ public enum ShellResponse: Hashable, Sendable {
 }
 
 /// A request to the HTTPS port of a node agent.
-public struct AgentRequest: Hashable, Sendable {
+public struct NodeAgentRequest: Hashable, Sendable {
   public let node: String
   /// The address that the agent listens on. Its certificate has the node's name.
   public let address: String

@@ -35,15 +35,15 @@ extension Validator {
     for (name, value) in annotations {
       let field = "metadata.annotations[\(name)]"
       guard let container = containers[name] else {
-        invalid(field, value, "the pod has no container of this name")
+        reportInvalid(field, value, "the pod has no container of this name")
         continue
       }
       if let profile = AppArmorAnnotation.profile(value) {
         if let own = container.securityContext?.appArmorProfile, own.value != profile {
-          forbidden(field, "must match the container's securityContext.appArmorProfile")
+          reportForbidden(field, "must match the container's securityContext.appArmorProfile")
         }
       } else if !value.isEmpty {
-        invalid(field, value, "must be runtime/default, localhost/NAME or unconfined")
+        reportInvalid(field, value, "must be runtime/default, localhost/NAME or unconfined")
       }
     }
   }
@@ -55,7 +55,7 @@ extension Validator {
       pod.metadata.annotations.json[$0] != old.metadata.annotations.json[$0]
     }
     for name in Set(changed).sorted() {
-      forbidden("metadata.annotations[\(name)]", "cannot change after the pod is created")
+      reportForbidden("metadata.annotations[\(name)]", "cannot change after the pod is created")
     }
   }
 }

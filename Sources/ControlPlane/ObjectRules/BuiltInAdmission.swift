@@ -15,10 +15,10 @@ public enum BuiltInAdmission {
 
   /// Admits a new pod with the plugins that read other objects: LimitRanger, Priority,
   /// RuntimeClass.
-  static func admitNewPodWithView(_ pod: inout CoreV1.Pod, _ view: ClusterView) -> Rejection? {
+  static func admitNewPodWithView(_ pod: inout CoreV1.Pod, _ view: ClusterView) -> WriteRejection? {
     LimitRangeAdmission.applyDefaults(&pod, in: view)
-    return PodClassAdmission.setPriority(&pod, in: view)
-      ?? PodClassAdmission.applyRuntimeClass(&pod, in: view)
+    return PriorityAndRuntimeClassAdmission.setPriority(&pod, in: view)
+      ?? PriorityAndRuntimeClassAdmission.applyRuntimeClass(&pod, in: view)
   }
 
   /// Adds the finalizer that keeps a deleted namespace until the namespace controller has emptied

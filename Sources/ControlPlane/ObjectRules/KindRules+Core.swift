@@ -11,9 +11,9 @@ extension KindRules {
       content: { $0.validateConfigMap($1) },
       update: { $0.validateConfigMapUpdate($1, replacing: $2) }),
     .secret: KindRules(
-      defaults: { ClusterDefaults.applyToSecret(&$0[as: CoreV1.Secret.self]) },
+      defaults: { OtherKindDefaults.applyToSecret(&$0[as: CoreV1.Secret.self]) },
       content: { $0.validateSecret($1) }, update: { $0.validateSecretUpdate($1, replacing: $2) }),
-    .serviceAccount: KindRules(defaults: ClusterDefaults.defaultServiceAccount),
+    .serviceAccount: KindRules(defaults: OtherKindDefaults.defaultServiceAccount),
   ]
 
   // MARK: - Network
@@ -29,7 +29,7 @@ extension KindRules {
       defaults: { ConstantDefaults.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }
     ),
     .endpointSlice: KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.defaultEndpointSlice,
+      countsGenerations: true, defaults: OtherKindDefaults.defaultEndpointSlice,
       content: { $0.validateEndpointSlice($1) },
       update: { $0.validateImmutable("addressType", of: $1, replacing: $2) }),
     .ingress: KindRules(
@@ -41,10 +41,10 @@ extension KindRules {
       content: { $0.validateIngressClass($1) },
       update: { $0.validateIngressClassUpdate($1, replacing: $2) }),
     .networkPolicy: KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.defaultNetworkPolicy,
+      countsGenerations: true, defaults: OtherKindDefaults.defaultNetworkPolicy,
       content: { $0.validateNetworkPolicy($1) }),
     kind("ipaddresses"): KindRules(
-      name: AddressSyntax.addressErrors, defaults: ClusterDefaults.defaultParentReference,
+      name: AddressSyntax.addressErrors, defaults: OtherKindDefaults.defaultParentReference,
       content: { $0.validateParentReference($1) },
       update: { $0.validateParentReferenceUpdate($1, replacing: $2) }),
     kind("servicecidrs"): KindRules(
@@ -56,17 +56,17 @@ extension KindRules {
 
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRole,
+      name: NameSyntax.validatePathSegment, defaults: OtherKindDefaults.defaultRole,
       content: { $0.validateRole($1, isNamespaced: true) }),
     .clusterRole: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRole,
+      name: NameSyntax.validatePathSegment, defaults: OtherKindDefaults.defaultRole,
       content: { $0.validateRole($1, isNamespaced: false) }),
     .roleBinding: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRoleBinding,
+      name: NameSyntax.validatePathSegment, defaults: OtherKindDefaults.defaultRoleBinding,
       content: { $0.validateRoleBinding($1, isNamespaced: true) },
       update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .clusterRoleBinding: KindRules(
-      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.defaultRoleBinding,
+      name: NameSyntax.validatePathSegment, defaults: OtherKindDefaults.defaultRoleBinding,
       content: { $0.validateRoleBinding($1, isNamespaced: false) },
       update: { $0.validateRoleBindingUpdate($1, replacing: $2) }),
     .certificateSigningRequest: KindRules(
@@ -79,7 +79,7 @@ extension KindRules {
 
   private static let quotas: [Kind: KindRules] = [
     .resourceQuota: KindRules(
-      defaults: ClusterDefaults.defaultResourceQuota, newStatus: emptyStatus,
+      defaults: OtherKindDefaults.defaultResourceQuota, newStatus: emptyStatus,
       content: { $0.validateResourceQuota($1) },
       update: { $0.validateResourceQuotaUpdate($1, replacing: $2) },
       status: {
@@ -87,7 +87,7 @@ extension KindRules {
         $0.validateQuotaAmounts("used", of: $1)
       }),
     .limitRange: KindRules(
-      defaults: ClusterDefaults.defaultLimitRange, content: { $0.validateLimitRange($1) }),
+      defaults: OtherKindDefaults.defaultLimitRange, content: { $0.validateLimitRange($1) }),
     .priorityClass: KindRules(
       countsGenerations: true, defaults: { ConstantDefaults.priorityClass.apply(to: &$0) },
       clusterAdmission: ClusterAdmission.rejectSecondDefaultPriorityClass,
@@ -102,21 +102,21 @@ extension KindRules {
 
   private static let server: [Kind: KindRules] = [
     kind("customresourcedefinitions"): KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.defaultCRD,
-      beforeUpdate: { object, _ in ClusterDefaults.updateStoredVersions(&object) },
-      newStatus: ClusterDefaults.defaultCRDStatus, content: { $0.validateCRD($1) },
+      countsGenerations: true, defaults: OtherKindDefaults.defaultCRD,
+      beforeUpdate: { object, _ in OtherKindDefaults.updateStoredVersions(&object) },
+      newStatus: OtherKindDefaults.defaultCRDStatus, content: { $0.validateCRD($1) },
       newContent: { $0.validateAPIApproval(of: $1, replacing: nil) },
       update: { $0.validateCRDUpdate($1, replacing: $2) },
-      status: { $0.ifObject("acceptedNames", of: $1) { $0.validateDefinitionNames($1) } }),
+      status: { $0.withObjectIfPresent("acceptedNames", of: $1) { $0.validateCRDNames($1) } }),
     kind("apiservices"): KindRules(
       name: NameSyntax.validatePathSegment,
       defaults: { ConstantDefaults.apiService.apply(to: &$0) },
-      newStatus: ClusterDefaults.defaultAPIServiceStatus, content: { $0.validateAPIService($1) }),
+      newStatus: OtherKindDefaults.defaultAPIServiceStatus, content: { $0.validateAPIService($1) }),
     kind("flowschemas"): KindRules(
       countsGenerations: true, defaults: { ConstantDefaults.flowSchema.apply(to: &$0) },
       newStatus: emptyStatus, content: { $0.validateFlowSchema($1) }),
     kind("prioritylevelconfigurations"): KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.defaultPriorityLevel,
+      countsGenerations: true, defaults: OtherKindDefaults.defaultPriorityLevel,
       newStatus: emptyStatus, content: { $0.validatePriorityLevel($1) }),
   ]
 
@@ -142,7 +142,9 @@ extension KindRules {
   ]
 
   private static func kind(_ plural: String) -> Kind {
-    guard let kind = Kind.stored(plural: plural) else { preconditionFailure("no kind \(plural)") }
+    guard let kind = Kind.storedKind(plural: plural) else {
+      preconditionFailure("no kind \(plural)")
+    }
     return kind
   }
 
@@ -159,7 +161,7 @@ extension KindRules {
 enum ClusterAdmission {
   /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
   static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView)
-    -> Rejection?
+    -> WriteRejection?
   {
     guard IngressClasses.className(in: ingress) == nil else { return nil }
     let marked = view.objects(IngressClasses.kind).filter {
@@ -178,7 +180,7 @@ enum ClusterAdmission {
 
   /// Rejects a second default PriorityClass (plugin Priority).
   static func rejectSecondDefaultPriorityClass(_ object: inout JSONObject, in view: ClusterView)
-    -> Rejection?
+    -> WriteRejection?
   {
     guard SchedulingV1.PriorityClass(object).globalDefault else { return nil }
     let other = view.objects(.priorityClass).first { SchedulingV1.PriorityClass($0).globalDefault }

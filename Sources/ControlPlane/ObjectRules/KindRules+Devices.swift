@@ -69,7 +69,7 @@ extension KindRules {
   /// Rejects admin access to devices that other pods use, unless the namespace allows it.
   private static func checkAdminAccess(
     in spec: ResourceV1.ResourceClaimSpec, of object: JSONObject, _ kind: Kind, _ view: ClusterView
-  ) -> Rejection? {
+  ) -> WriteRejection? {
     let requests = spec.devices.requests
     let meta = ObjectMeta(of: object)
     guard let index = requests.firstIndex(where: { $0.exactly?.adminAccess == true }),

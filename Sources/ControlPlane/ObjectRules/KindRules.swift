@@ -15,7 +15,8 @@ public struct KindRules: Sendable {
   /// Applies the built-in admission plugins that read only the new object.
   public var admission: @Sendable (inout JSONObject) -> Void = { _ in }
   /// Applies the built-in admission plugins that also read other objects.
-  public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
+  public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> WriteRejection? = {
+    _, _ in
     nil
   }
   /// Adds the fields that derive from a new object's final form, after the mutating webhooks.
@@ -38,7 +39,7 @@ public struct KindRules: Sendable {
 
   /// Returns the rules of a custom kind. The registry validates its content against its schema
   /// separately.
-  private static func forCustomKind(_ version: DefinitionVersion) -> KindRules {
+  private static func forCustomKind(_ version: CRDVersion) -> KindRules {
     KindRules(
       countsGenerations: true, defaults: { $0 = version.normalized($0) },
       newStatus: { if version.hasStatus { $0["status"] = nil } })

@@ -6,7 +6,7 @@ public enum MetadataCheck {
   /// `field` is `labels` or `annotations`.
   public static func errors(in field: String, of metadata: JSONObject) -> [FieldError] {
     var validator = Validator()
-    validator.within("metadata") { validator in
+    validator.withFieldPath("metadata") { validator in
       for member in metadata[field]?.object?.members ?? [] where member.value.string == nil {
         validator.report(.invalid, field, value: member.value.text(), "must be a string")
       }

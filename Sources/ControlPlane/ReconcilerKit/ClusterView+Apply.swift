@@ -28,7 +28,9 @@ extension ClusterView {
             key: write.key, json: JSONObject(), createRevision: created, modRevision: revision,
             value: value))
       case .put(let key, let value), .putEvent(let key, let value):
-        guard let json = Self.decoded(value) else { preconditionFailure("not a JSON object") }
+        guard let json = Self.decodeJSONObject(value) else {
+          preconditionFailure("not a JSON object")
+        }
         _ = put(StoredObject(key: key, json: json, createRevision: created, modRevision: revision))
       case .delete(let key): _ = remove(key)
       }
@@ -39,7 +41,7 @@ extension ClusterView {
     public let expectation: ObjectTransaction.Precondition
   }
 
-  private static func decoded(_ value: Bytes) -> JSONObject? {
+  private static func decodeJSONObject(_ value: Bytes) -> JSONObject? {
     if value.isEmpty { return JSONObject() }
     return try? JSONValue(parsing: value).object
   }

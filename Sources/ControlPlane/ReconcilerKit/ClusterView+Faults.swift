@@ -54,7 +54,7 @@ extension ClusterView {
   /// Records the key that is being processed, so that a crash is attributed to it. A reconciler
   /// that handles many objects in one plan calls this for each, so that only the object that caused
   /// a crash is quarantined.
-  public func beginProcessing(_ key: WorkKey) {
+  public func recordKeyForCrashReport(_ key: WorkKey) {
     guard let reader else { return }
     reader.crashContext.setCurrentWork(
       reconciler: reader.name, key: key.text, revision: revision(of: key))

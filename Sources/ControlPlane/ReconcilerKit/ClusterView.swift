@@ -13,7 +13,7 @@ public struct ClusterView: Sendable {
   @Indirect private var indexes: Indexes = Indexes()
   private var isFullyIndexed = true
   /// The API types, including those of the CustomResourceDefinitions in the cache.
-  @Indirect public private(set) var types = APITypes()
+  @Indirect public private(set) var types = APIResourceRegistry()
   /// The revision up to which all collections are in sync, as reported by the informers. A cache
   /// that is built from a list of objects is always in sync.
   public var syncedRevision: Int64 = .max
@@ -35,7 +35,7 @@ public struct ClusterView: Sendable {
 
   /// Creates an empty cache. If `isFullyIndexed` is false, only Services and disruption budgets are
   /// parsed on insertion. Other objects are found by label or selector with a scan, and belong to
-  /// no `ObjectGroup`.
+  /// no `IndexedObjectGroup`.
   public init(isFullyIndexed: Bool) {
     self.isFullyIndexed = isFullyIndexed
   }
@@ -54,7 +54,7 @@ public struct ClusterView: Sendable {
   public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
-    recordingVisits(slice(of: kind, in: namespace))
+    countingAsScanned(slice(of: kind, in: namespace))
   }
 
   public func count(of kind: Kind, in namespace: String? = nil) -> Int {
@@ -70,8 +70,8 @@ public struct ClusterView: Sendable {
     guard hasLabelIndex(kind),
       let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
       names.count * 4 < all.count
-    else { return recordingVisits(all).filter { selector.matches($0.meta.labels) } }
-    addToVisitCount(names.count)
+    else { return countingAsScanned(all).filter { selector.matches($0.meta.labels) } }
+    addToScannedObjectCount(names.count)
     return objects(kind, in: namespace, named: names).filter { selector.matches($0.meta.labels) }
   }
 
@@ -83,7 +83,7 @@ public struct ClusterView: Sendable {
       return objects(kind, in: namespace).filter { $0.selector.matches(labels) }
     }
     let (names, tested) = indexes.bySelector.names(selecting: labels, kind, in: namespace)
-    addToVisitCount(tested)
+    addToScannedObjectCount(tested)
     return objects(kind, in: namespace, named: names)
   }
 
@@ -109,10 +109,10 @@ public struct ClusterView: Sendable {
     isFullyIndexed ? ObjectsBySelector.isIndexed(kind) : kind == .podDisruptionBudget
   }
 
-  private func addToVisitCount(_ count: Int) { visitCount?.withLock { $0 += count } }
+  private func addToScannedObjectCount(_ count: Int) { visitCount?.withLock { $0 += count } }
 
-  private func recordingVisits(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
-    addToVisitCount(objects?.count ?? 0)
+  private func countingAsScanned(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
+    addToScannedObjectCount(objects?.count ?? 0)
     return objects ?? []
   }
 
@@ -123,9 +123,9 @@ public struct ClusterView: Sendable {
       let parts = byCollection.keys.filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return recordingVisits(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
+      return countingAsScanned(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return recordingVisits(byCollection[collection]?.items[...])
+      return countingAsScanned(byCollection[collection]?.items[...])
     }
   }
 
@@ -145,7 +145,7 @@ public struct ClusterView: Sendable {
   }
 
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    recordingVisits(indexes.byOwner[uid]?.items[...])
+    countingAsScanned(indexes.byOwner[uid]?.items[...])
   }
 
   /// Returns the objects of a namespaced kind that match a selector and have no controller.
@@ -156,35 +156,35 @@ public struct ClusterView: Sendable {
     let all = indexes.uncontrolledByKind[kind]?.objects(withPrefix: prefix) ?? []
     // Most namespaces have few uncontrolled objects, while a selector may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
-      return recordingVisits(all).filter { selector.matches($0.meta.labels) }
+      return countingAsScanned(all).filter { selector.matches($0.meta.labels) }
     }
     return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
   /// Returns the Pods that are bound to a node, or the unscheduled Pods for an empty name.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    recordingVisits(indexes.podsByNode[node]?.items[...])
+    countingAsScanned(indexes.podsByNode[node]?.items[...])
   }
 
   /// Returns the Pods that the Job with this uid still tracks. Finished Pods that are already
   /// counted are excluded, so that a Job's cost does not grow with its history.
   public func pods(trackedBy job: String) -> ArraySlice<StoredObject> {
-    recordingVisits(indexes.podsByJob[job]?.items[...])
+    countingAsScanned(indexes.podsByJob[job]?.items[...])
   }
 
   /// Returns all entries under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    recordingVisits(indexes.entriesByNode[node]?.items[...])
+    countingAsScanned(indexes.entriesByNode[node]?.items[...])
   }
 
-  public func members(of group: ObjectGroup) -> ArraySlice<StoredObject> {
+  public func members(of group: IndexedObjectGroup) -> ArraySlice<StoredObject> {
     precondition(isFullyIndexed || group.isServiceGroup, "the view does not have this group")
-    return recordingVisits(indexes.byGroup[group]?.items[...])
+    return countingAsScanned(indexes.byGroup[group]?.items[...])
   }
 
   /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
   public func firstMembers(
-    _ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool
+    _ limit: Int, of group: IndexedObjectGroup, where matches: (StoredObject) -> Bool
   ) -> [StoredObject] {
     precondition(isFullyIndexed, "the view does not have this group")
     return firstObjects(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
@@ -192,12 +192,12 @@ public struct ClusterView: Sendable {
 
   /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
   /// wrapping around at the end.
-  public func sampleMembers(_ limit: Int, of group: ObjectGroup, startingAt offset: Int)
+  public func sampleMembers(_ limit: Int, of group: IndexedObjectGroup, startingAt offset: Int)
     -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
     let all = indexes.byGroup[group]?.items ?? []
-    addToVisitCount(min(limit, all.count))
+    addToScannedObjectCount(min(limit, all.count))
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
@@ -212,7 +212,7 @@ public struct ClusterView: Sendable {
     var found: [StoredObject] = []
     for object in objects {
       guard found.count < limit else { break }
-      addToVisitCount(1)
+      addToScannedObjectCount(1)
       if matches(object) { found.append(object) }
     }
     return found
@@ -226,7 +226,8 @@ public struct ClusterView: Sendable {
 
   /// Returns the records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
-    byCollection[.network]?.objects(withPrefix: NetworkKey.endpoints(service, slice: "").bytes)
+    byCollection[.network]?.objects(
+      withPrefix: NetworkRecordKey.endpoints(service, slice: "").bytes)
       ?? []
   }
 
@@ -356,12 +357,12 @@ public struct ClusterView: Sendable {
   private mutating func indexGroups(from old: StoredObject?, to new: StoredObject?) {
     guard isFullyIndexed || (new ?? old)?.objectKey?.kind == .service else { return }
     if let old {
-      for group in ObjectGroup.groups(of: old) {
+      for group in IndexedObjectGroup.groups(of: old) {
         Self.remove(old.keyBytes, from: &indexes.byGroup, group)
       }
     }
     guard let new else { return }
-    for group in ObjectGroup.groups(of: new) {
+    for group in IndexedObjectGroup.groups(of: new) {
       indexes.byGroup[group, default: SortedObjects()].put(new)
     }
   }
@@ -414,7 +415,7 @@ private struct Indexes: Sendable {
   var podsByNode: [String: SortedObjects] = [:]
   var entriesByNode: [String: SortedObjects] = [:]
   var uncontrolledByKind: [Kind: SortedObjects] = [:]
-  var byGroup: [ObjectGroup: SortedObjects] = [:]
+  var byGroup: [IndexedObjectGroup: SortedObjects] = [:]
   var byLabel = ObjectsByLabel()
   var bySelector = ObjectsBySelector()
 }

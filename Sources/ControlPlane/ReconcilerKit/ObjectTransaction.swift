@@ -13,9 +13,9 @@ public struct ObjectTransaction: Hashable, Sendable {
   /// final state.
   public private(set) var writtenObjects: [WrittenObject] = []
   /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
-  public var sharedUpdates: [SharedUpdate] = []
+  public var sharedUpdates: [SharedKeyUpdate] = []
 
-  public var notes = AdmissionNotes()
+  public var notes = AdmissionWarningsAndAnnotations()
 
   /// Each is returned to the client in a `Warning` header, even if the write is rejected later.
   public var warnings: [String] {

@@ -4,7 +4,7 @@ public import Objects
 /// The result of one reconciliation: the writes to make, and when to reconcile the key again.
 public struct ReconcilePlan: Equatable, Sendable {
   /// Each step becomes one store Txn, and must leave the cluster in a valid state.
-  public var steps: [Step]
+  public var steps: [WriteStep]
   public var order: StepOrder
   /// The delay after which the key is reconciled again. If nil, only a change triggers it.
   public var requeueAfter: Duration?
@@ -13,10 +13,10 @@ public struct ReconcilePlan: Equatable, Sendable {
   /// owner.
   public var awaitedRevision: Int64?
   /// A metrics request. The key is reconciled again with the response in `PlanContext.usage`.
-  public var usageRequest: UsageRequest?
+  public var usageRequest: PodMetricsRequest?
   /// An external call to run. The key is reconciled again with the outcome in
   /// `PlanContext.externalCallOutcome`.
-  public var externalCall: ExternalCall?
+  public var externalCall: ExternalProgramCall?
 
   public enum StepOrder: Hashable, Sendable {
     /// Each step starts after the previous one is committed.
@@ -25,7 +25,9 @@ public struct ReconcilePlan: Equatable, Sendable {
     case independent
   }
 
-  public init(_ steps: [Step] = [], order: StepOrder = .sequential, requeueAfter: Duration? = nil) {
+  public init(
+    _ steps: [WriteStep] = [], order: StepOrder = .sequential, requeueAfter: Duration? = nil
+  ) {
     self.steps = steps
     self.order = order
     self.requeueAfter = requeueAfter
@@ -39,14 +41,14 @@ public struct ReconcilePlan: Equatable, Sendable {
     return plan
   }
 
-  public static func requestingUsage(_ request: UsageRequest) -> ReconcilePlan {
+  public static func requestingUsage(_ request: PodMetricsRequest) -> ReconcilePlan {
     var plan = ReconcilePlan()
     plan.usageRequest = request
     return plan
   }
 
   /// A key has at most one external call in flight.
-  public static func running(_ externalCall: ExternalCall) -> ReconcilePlan {
+  public static func runningProgram(_ externalCall: ExternalProgramCall) -> ReconcilePlan {
     var plan = ReconcilePlan()
     plan.externalCall = externalCall
     return plan
@@ -57,17 +59,18 @@ public struct ReconcilePlan: Equatable, Sendable {
 /// collection, because a client that resumes a watch at a resourceVersion could miss the second
 /// one. The exception is ResourceQuotas: every quota whose usage the object increases is written in
 /// the same Txn.
-public struct Step: Hashable, Sendable {
+public struct WriteStep: Hashable, Sendable {
   public var intents: [WriteIntent]
   /// Preconditions for the step, in addition to those implied by the intents.
-  public var guards: [Guard]
+  public var guards: [StepPrecondition]
   /// An Event that is written in the same Txn, so it exists exactly if the change is committed.
   @IndirectOptional public var event: PlannedEvent?
   /// The transaction that an API server built from the intents for API objects (see
-  /// `DelegatedStep`). Reconcilers leave it nil.
+  /// `DelegatedAdmissionRequest`). Reconcilers leave it nil.
   @IndirectOptional public var admittedTransaction: ObjectTransaction?
 
-  public init(_ intents: [WriteIntent], guards: [Guard] = [], event: PlannedEvent? = nil) {
+  public init(_ intents: [WriteIntent], guards: [StepPrecondition] = [], event: PlannedEvent? = nil)
+  {
     self.intents = intents
     self.guards = guards
     self.event = event
@@ -75,7 +78,7 @@ public struct Step: Hashable, Sendable {
 }
 
 /// A precondition of a step: a key must still be in the state in which the reconciler read it.
-public struct Guard: Hashable, Sendable {
+public struct StepPrecondition: Hashable, Sendable {
   public let key: StoreKey
   public let revision: ObjectTransaction.Precondition.Revision
 
@@ -89,17 +92,19 @@ public struct Guard: Hashable, Sendable {
     self.init(key: key, revision: .modified(modRevision))
   }
 
-  public static func unchanged(_ object: StoredObject) -> Guard {
-    Guard(key: object.key, modRevision: object.modRevision)
+  public static func unchanged(_ object: StoredObject) -> StepPrecondition {
+    StepPrecondition(key: object.key, modRevision: object.modRevision)
   }
 
   /// Requires that the object has not been deleted or recreated since it was read. It may have
   /// changed.
-  public static func exists(_ object: StoredObject) -> Guard {
-    Guard(key: object.key, revision: .created(object.createRevision))
+  public static func exists(_ object: StoredObject) -> StepPrecondition {
+    StepPrecondition(key: object.key, revision: .created(object.createRevision))
   }
 
-  public static func absent(_ key: StoreKey) -> Guard { Guard(key: key, modRevision: 0) }
+  public static func absent(_ key: StoreKey) -> StepPrecondition {
+    StepPrecondition(key: key, modRevision: 0)
+  }
 }
 
 /// An Event (core/v1) to record for an object, as shown by `kubectl describe` and `kubectl get

@@ -32,14 +32,14 @@ public protocol Reconciler: Sendable {
   func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
   /// Builds an optional index of the cache. The runtime updates it with every later change to
   /// `collections`, and passes it as `PlanContext.index`. Nil by default.
-  func makeIndex(of view: ClusterView) -> (any ViewIndex)?
+  func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)?
   /// Returns the writes that move `key` toward its desired state, or `.nothing` if it is up to
   /// date.
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
   /// Returns the writes, such as an Event or a condition, that show users why the registry rejected
   /// a step of the key's plan. The key is retried after a delay.
   func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan
 }
 
@@ -55,10 +55,10 @@ extension Reconciler {
 
   public func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] { [] }
 
-  public func makeIndex(of view: ClusterView) -> (any ViewIndex)? { nil }
+  public func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)? { nil }
 
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan { .nothing }
 }
 
@@ -90,19 +90,19 @@ public struct PlanContext: Sendable {
   @IndirectOptional public var manager: FieldManager?
   /// The response to the key's last `ReconcilePlan.usageRequest`. Each reconciliation of the key
   /// receives it until a plan has been executed.
-  @IndirectOptional public var usage: UsageResponse?
+  @IndirectOptional public var usage: PodMetricsResponse?
   /// The outcome of the key's last `ReconcilePlan.externalCall`. Each reconciliation of the key
   /// receives it until a plan has been executed.
-  @IndirectOptional public var externalCallOutcome: ExternalCall.Outcome?
+  @IndirectOptional public var externalCallOutcome: ExternalProgramCall.Outcome?
   /// A value that a reconciler can save for the next reconciliation of the same key. It is retained
   /// only if the plan is executed, and is lost with leadership, so a reconciler must be safe
   /// without it.
   public var savedState: (any Sendable)?
   /// The reconciler's index, if the runtime maintains one. It is retained even if the plan fails.
-  public var index: (any ViewIndex)?
+  public var index: (any ClusterViewIndex)?
   @Indirect public var admission = AdmissionContext()
   /// The last pod that the registry created for this plan, cached to prepare its replicas faster.
-  @IndirectOptional public var lastPreparedPod: PreparedPod?
+  @IndirectOptional public var lastPreparedPod: AdmittedPodCache?
   public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {

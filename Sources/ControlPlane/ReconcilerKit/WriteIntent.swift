@@ -24,7 +24,7 @@ public enum WriteIntent: Hashable, Sendable {
   /// steps that write the same key do not conflict.
   case putMarker(StoreKey)
   /// Writes an encoded record under `/network/`. If `from` is nil, the key must not exist.
-  case putRecord(NetworkKey, Bytes, from: StoredObject?)
+  case putRecord(NetworkRecordKey, Bytes, from: StoredObject?)
   /// Removes a key that is not an API object, or whose value is unreadable.
   case remove(StoredObject)
 

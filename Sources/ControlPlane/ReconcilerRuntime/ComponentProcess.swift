@@ -14,8 +14,8 @@ public final class ComponentProcess {
   private let host: CoreHost<ControlComponent>
   private let caller: StoreEffectExecutor
   private let leaseFile: LeaseFile?
-  private let usage: UsageClient?
-  private let delegation: DelegationClient?
+  private let usage: PodMetricsClient?
+  private let delegation: RemoteAdmissionClient?
   private let runExternalCall: RunExternalCall
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
@@ -25,14 +25,16 @@ public final class ComponentProcess {
   private static let keySecondsMax: Int32 = 10
 
   /// Runs an external call, and delivers its outcome on the loop's thread.
-  public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
+  public typealias RunExternalCall = (
+    ExternalProgramCall, @escaping (ExternalProgramCall.Outcome) -> Void
+  ) ->
     Void
 
   /// `leaseFile` stores the election lease ID across restarts.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
-    logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
-    delegation: DelegationClient? = nil, runExternalCall: @escaping RunExternalCall
+    logger: Logger, leaseFile: LeaseFile? = nil, usage: PodMetricsClient? = nil,
+    delegation: RemoteAdmissionClient? = nil, runExternalCall: @escaping RunExternalCall
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
@@ -104,7 +106,7 @@ public final class ComponentProcess {
     }
   }
 
-  private func requestUsage(_ request: UsageRequest, _ ticket: WaitingPlanTicket) {
+  private func requestUsage(_ request: PodMetricsRequest, _ ticket: WaitingReconcileID) {
     guard let usage else {
       let reason = "no API server is configured; start the controller manager with --master"
       return host.enqueue(.usage(ticket, .failed(reason: reason)))
@@ -112,7 +114,9 @@ public final class ComponentProcess {
     usage.fetchUsage(request) { [host] in host.enqueue(.usage(ticket, $0)) }
   }
 
-  private func requestAdmission(_ step: DelegatedStep, _ ticket: DelegationTicket) {
+  private func requestAdmission(
+    _ step: DelegatedAdmissionRequest, _ ticket: RemoteAdmissionRequestID
+  ) {
     guard let delegation else {
       let reason = "a webhook or an admission policy requires an API server; set --master"
       return host.enqueue(.admitted(ticket, .rejected(.failed(reason))))

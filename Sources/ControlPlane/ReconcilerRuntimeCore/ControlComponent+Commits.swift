@@ -15,7 +15,7 @@ struct InFlightCommit: Hashable, Sendable {
   /// For each write, the index of the informer that watches its key, if any.
   let writtenInformers: [Int?]
   let comparedKeys: [Bytes]
-  let ticket: WritePipeline.TransactionTicket
+  let ticket: SharedKeyWritePipeline.TransactionHandle
   let sentAt: Instant
 }
 
@@ -58,7 +58,7 @@ extension ControlComponent {
     }
   }
 
-  mutating func runPlans() {
+  mutating func reconcileQueuedKeys() {
     var remaining = Limits.plansPerStepMax
     for index in runners.indices {
       let unsent = runners[index].drainKeysWithUnsentSteps()
@@ -105,7 +105,7 @@ extension ControlComponent {
       run.shouldRequeue = true
       for informer in runners[index].informers where informers[informer].revision < awaited {
         run.awaitRevision(informer, awaited)
-        requestCatchUp(informer, awaited)
+        requireInformerRevision(informer, awaited)
       }
     }
     runners[index][run: key] = run
@@ -145,7 +145,7 @@ extension ControlComponent {
       } else {
         recordCrashAttribution(key, in: index)
       }
-      do throws(Rejection) {
+      do throws(WriteRejection) {
         let transaction = try buildTransaction(step, &run, of: index)
         runners[index][run: key] = run
         if !transaction.writes.isEmpty { commit(index, key, transaction, eventLease: lease) }
@@ -163,8 +163,9 @@ extension ControlComponent {
     finishPlanIfDone(index, key)
   }
 
-  mutating func recordRejection(_ rejection: Rejection, in run: inout PlanExecution, of index: Int)
-  {
+  mutating func recordRejection(
+    _ rejection: WriteRejection, in run: inout PlanExecution, of index: Int
+  ) {
     runners[index].counters.rejections += 1
     // Only the first rejection of a plan is logged.
     if !run.hasFailed {
@@ -189,8 +190,8 @@ extension ControlComponent {
   }
 
   private func buildTransaction(
-    _ step: Step, _ run: inout PlanExecution, of index: Int
-  ) throws(Rejection) -> ObjectTransaction {
+    _ step: WriteStep, _ run: inout PlanExecution, of index: Int
+  ) throws(WriteRejection) -> ObjectTransaction {
     let registry = runners[index].registry
     // Resets the admission warnings, which would otherwise accumulate unread during a long plan.
     run.context.admission = AdmissionContext()
@@ -277,7 +278,7 @@ extension ControlComponent {
   // MARK: - Responses
 
   mutating func handleCommitResult(_ commit: InFlightCommit, _ result: StoreResult) {
-    pipeline.complete(commit.ticket, with: result)
+    pipeline.completeTransaction(commit.ticket, with: result)
     let index = commit.reconciler
     let isFenced = isRejectedByFence(commit, result)
     updateCounters(result, isFenced: isFenced, for: index)
@@ -309,7 +310,7 @@ extension ControlComponent {
         let prefix = informers[informer].prefix
         guard commit.comparedKeys.contains(where: { $0.hasPrefix(prefix) }) else { continue }
         run.awaitRevision(informer, revision)
-        requestCatchUp(informer, revision)
+        requireInformerRevision(informer, revision)
       }
     case .rejected(let status):
       if status == .leaseNotFound { eventLease.discardLostLease() }
@@ -371,7 +372,7 @@ extension ControlComponent {
     // An informer may already have reached the revision.
     let needs = run.awaitedRevisions.filter { informers[$0.informer].revision < $0.revision }
     if run.shouldRequeue { runners[index].queue.add(key) }
-    runners[index].queue.finish(
+    runners[index].queue.finishProcessing(
       key, run.hasFailed ? .failed : .done(requeueAfter: run.requeueAfter), requirements: needs,
       pause: run.pause,
       now: now.instant, random: &random)

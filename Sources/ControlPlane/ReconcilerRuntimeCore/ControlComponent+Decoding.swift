@@ -82,7 +82,9 @@ extension ControlComponent {
   }
 
   /// Rejects a planned write whose outcome depends on the content of an unreadable key.
-  func checkKeysAreReadable(_ step: Step, _ transaction: ObjectTransaction) throws(Rejection) {
+  func checkKeysAreReadable(_ step: WriteStep, _ transaction: ObjectTransaction)
+    throws(WriteRejection)
+  {
     guard !view.unreadable.isEmpty, !transaction.writes.isEmpty else { return }
     var needed = transaction.compares.compactMap { compare -> StoredObject? in
       guard let object = StoreKey(compare.key).flatMap({ view.unreadable[$0] }) else { return nil }

@@ -2,28 +2,28 @@ import ReconcilerKit
 import Registry
 
 /// Identifies a planned write that was sent to an API server for admission.
-public struct DelegationTicket: Hashable, Sendable {
+public struct RemoteAdmissionRequestID: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
   fileprivate let key: WorkKey
-  fileprivate let step: Step
+  fileprivate let step: WriteStep
 }
 
 /// Sends steps to an API server for admission. Each counts as a Txn in flight, so a sequential plan
 /// waits for it. The admitted step becomes the plan's next step, and is committed like any other.
 extension ControlComponent {
-  mutating func delegateAdmission(_ step: Step, for key: WorkKey, of index: Int) {
+  mutating func delegateAdmission(_ step: WriteStep, for key: WorkKey, of index: Int) {
     runners[index].inFlight += 1
     runners[index][run: key]?.inFlight += 1
-    let ticket = DelegationTicket(
+    let ticket = RemoteAdmissionRequestID(
       reconciler: index, term: runners[index].term, key: key, step: step)
-    let delegated = DelegatedStep(
+    let delegated = DelegatedAdmissionRequest(
       step, of: runners[index].registry, manager: runners[index][run: key]?.context.manager)
     emit(.delegate(ticket, delegated))
   }
 
   mutating func handleAdmissionResult(
-    _ ticket: DelegationTicket, _ outcome: DelegatedStep.AdmissionOutcome
+    _ ticket: RemoteAdmissionRequestID, _ outcome: DelegatedAdmissionRequest.AdmissionOutcome
   ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term, var run = runners[index][run: key] else { return }
@@ -40,7 +40,7 @@ extension ControlComponent {
     case .rejected(let rejection): recordRejection(rejection, in: &run, of: index)
     }
     runners[index][run: key] = run
-    // Before `step` returns, `runPlans` sends the remaining steps or finishes the plan.
+    // Before `step` returns, `reconcileQueuedKeys` sends the remaining steps or finishes the plan.
     if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }
 }

@@ -164,7 +164,7 @@ extension ControlComponent {
       return
     }
     runners[index].election = .catchingUp(created, until: revision)
-    for informer in runners[index].informers { requestCatchUp(informer, revision) }
+    for informer in runners[index].informers { requireInformerRevision(informer, revision) }
     activateIfSynced(index)
   }
 

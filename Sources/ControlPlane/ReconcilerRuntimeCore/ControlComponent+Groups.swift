@@ -13,7 +13,7 @@ import Schemas
 extension ControlComponent {
   /// Adds or removes a group's informer after a CRD was added, changed or deleted.
   mutating func updateGroupInformer(ofDefinition name: String) {
-    guard let group = APITypes.group(ofDefinition: name) else { return }
+    guard let group = APIResourceRegistry.group(ofDefinition: name) else { return }
     switch (informerOfCollection[.group(group)], view.types.hasDefinitions(in: group)) {
     case (nil, true): addInformer(of: .group(group))
     case (let index?, false): removeInformer(index)
@@ -50,7 +50,7 @@ extension ControlComponent {
     freeInformers.append(index)
     for reader in runners.indices {
       runners[reader].informers.removeAll { $0 == index }
-      runners[reader].queue.advance(informer: index, to: informers[index].revision)
+      runners[reader].queue.recordProgress(informer: index, to: informers[index].revision)
     }
   }
 }

@@ -101,14 +101,16 @@ extension ControlComponent {
   private mutating func informerDidAdvance(_ index: Int) {
     let revision = informers[index].revision
     storeRevision = max(storeRevision, revision)
-    for reader in runners.indices { runners[reader].queue.advance(informer: index, to: revision) }
+    for reader in runners.indices {
+      runners[reader].queue.recordProgress(informer: index, to: revision)
+    }
     if collections[index] == .candidates { evaluateElections() }
     for reader in runners.indices where runners[reader].informers.contains(index) {
       activateIfSynced(reader)
     }
   }
 
-  mutating func requestCatchUp(_ index: Int, _ revision: Int64) {
+  mutating func requireInformerRevision(_ index: Int, _ revision: Int64) {
     informers[index].requireRevision(revision)
     performInformerAction(index, informers[index].dueAction(now: now.instant))
   }

@@ -4,7 +4,7 @@ import ReconcilerKit
 
 /// Identifies the reconciler and work key that made a usage request or an external call, so that
 /// the response can be delivered to them.
-public struct WaitingPlanTicket: Hashable, Sendable {
+public struct WaitingReconcileID: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
   fileprivate let key: WorkKey
@@ -14,10 +14,10 @@ public struct WaitingPlanTicket: Hashable, Sendable {
 struct WorkKeyState: Sendable {
   var savedState: (any Sendable)?
   /// A key has at most one usage request in flight.
-  var usageRequest: UsageRequest?
-  var usageResponse: UsageResponse?
+  var usageRequest: PodMetricsRequest?
+  var usageResponse: PodMetricsResponse?
   var hasExternalCallInFlight = false
-  var externalCallOutcome: ExternalCall.Outcome?
+  var externalCallOutcome: ExternalProgramCall.Outcome?
 
   var isEmpty: Bool {
     savedState == nil && usageRequest == nil && usageResponse == nil && !hasExternalCallInFlight
@@ -27,32 +27,36 @@ struct WorkKeyState: Sendable {
 
 /// Handles usage requests, external calls and the saved state of keys.
 extension ControlComponent {
-  mutating func requestUsage(_ usageRequest: UsageRequest, for key: WorkKey, of index: Int) {
+  mutating func requestUsage(_ usageRequest: PodMetricsRequest, for key: WorkKey, of index: Int) {
     guard runners[index].keyStates[key]?.usageRequest == nil else { return }
     runners[index].keyStates[key, default: WorkKeyState()].usageRequest = usageRequest
-    let ticket = WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key)
+    let ticket = WaitingReconcileID(reconciler: index, term: runners[index].term, key: key)
     emit(.requestUsage(ticket, usageRequest))
   }
 
-  mutating func handleUsageResponse(_ ticket: WaitingPlanTicket, _ outcome: UsageResponse.Outcome) {
+  mutating func handleUsageResponse(
+    _ ticket: WaitingReconcileID, _ outcome: PodMetricsResponse.Outcome
+  ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term,
       let usageRequest = runners[index].keyStates[key]?.usageRequest.take()
     else { return }
-    runners[index].keyStates[key]?.usageResponse = UsageResponse(
+    runners[index].keyStates[key]?.usageResponse = PodMetricsResponse(
       to: usageRequest, outcome, received: now.wall)
     runners[index].queue.add(key)
   }
 
-  mutating func startExternalCall(_ externalCall: ExternalCall, for key: WorkKey, of index: Int) {
+  mutating func startExternalCall(
+    _ externalCall: ExternalProgramCall, for key: WorkKey, of index: Int
+  ) {
     guard runners[index].keyStates[key]?.hasExternalCallInFlight != true else { return }
     runners[index].keyStates[key, default: WorkKeyState()].hasExternalCallInFlight = true
-    let ticket = WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key)
+    let ticket = WaitingReconcileID(reconciler: index, term: runners[index].term, key: key)
     emit(.runExternalCall(ticket, externalCall))
   }
 
   mutating func handleExternalCallOutcome(
-    _ ticket: WaitingPlanTicket, _ outcome: ExternalCall.Outcome
+    _ ticket: WaitingReconcileID, _ outcome: ExternalProgramCall.Outcome
   ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term else { return }

@@ -39,9 +39,9 @@ extension ControlComponent {
       let event = PlannedEvent(
         regarding: object, type: .warning, reason: warning.reason, message: warning.message)
       var context = PlanContext(now: now.wall, random: random.fork())
-      do throws(Rejection) {
+      do throws(WriteRejection) {
         let transaction = try ObjectRegistry(writer: configuration.identity).transaction(
-          for: Step([], event: event), in: view, context: &context)
+          for: WriteStep([], event: event), in: view, context: &context)
         if transaction.writes.isEmpty { continue }
         sendStoreCall(.txn(transaction.txnRequest(eventLease: lease)), for: .warning)
       } catch {

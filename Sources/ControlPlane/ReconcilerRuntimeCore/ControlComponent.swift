@@ -55,9 +55,9 @@ public struct ControlComponent: Core, Sendable {
     /// The first event. Sent once.
     case start
     case store(StoreEvent)
-    case usage(WaitingPlanTicket, UsageResponse.Outcome)
-    case externalCallFinished(WaitingPlanTicket, ExternalCall.Outcome)
-    case admitted(DelegationTicket, DelegatedStep.AdmissionOutcome)
+    case usage(WaitingReconcileID, PodMetricsResponse.Outcome)
+    case externalCallFinished(WaitingReconcileID, ExternalProgramCall.Outcome)
+    case admitted(RemoteAdmissionRequestID, DelegatedAdmissionRequest.AdmissionOutcome)
     case tick
     /// Requests a shutdown. The process leaves its elections, so that a standby takes over
     /// immediately.
@@ -69,12 +69,12 @@ public struct ControlComponent: Core, Sendable {
     /// Persist the lease ID for the next process. Emitted before any election key uses the lease.
     case saveLease(Int64)
     /// The runtime responds exactly once, with `usage`.
-    case requestUsage(WaitingPlanTicket, UsageRequest)
+    case requestUsage(WaitingReconcileID, PodMetricsRequest)
     /// The runtime responds exactly once, with `externalCallFinished`.
-    case runExternalCall(WaitingPlanTicket, ExternalCall)
+    case runExternalCall(WaitingReconcileID, ExternalProgramCall)
     /// Send the step to an API server for admission. The runtime responds exactly once, with
     /// `admitted`.
-    case delegate(DelegationTicket, DelegatedStep)
+    case delegate(RemoteAdmissionRequestID, DelegatedAdmissionRequest)
     /// Deliver a `tick` no later than this time.
     case wake(at: Instant)
     case note(LogMessage)
@@ -125,7 +125,7 @@ public struct ControlComponent: Core, Sendable {
   var freeInformers: [Int] = []
   var session: SessionLease
   var eventLease = EventLease()
-  var pipeline = WritePipeline()
+  var pipeline = SharedKeyWritePipeline()
   var quarantine: KeyQuarantine
   var warnings: [PendingWarning] = []
   var needsEventLease = false
@@ -189,7 +189,7 @@ public struct ControlComponent: Core, Sendable {
     if lifecycle == .running {
       if !mayBufferEvents { applyBufferedEvents() }
       runTimers()
-      runPlans()
+      reconcileQueuedKeys()
       configuration.crashContext?.clear()
       sendWarnings()
     }
@@ -314,7 +314,7 @@ public struct ControlComponent: Core, Sendable {
     if needsEventLease, let grant = eventLease.nextGrantCall(now: now.instant) {
       sendStoreCall(grant, for: .eventLease)
     }
-    for index in runners.indices { runners[index].queue.runTimers(now.instant) }
+    for index in runners.indices { runners[index].queue.fireDueTimers(now.instant) }
   }
 
   /// Requests a wakeup for the earliest deadline, unless an earlier one is already scheduled.
@@ -325,7 +325,9 @@ public struct ControlComponent: Core, Sendable {
       if let at = runners[index].election?.nextDeadline { due.append(at) }
       if let at = runners[index].queue.nextDue { due.append(at) }
       // Wake up immediately if keys are left in the queue.
-      if runners[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
+      if runners[index].canStartReconcile(commitsMax: configuration.commitsMax) {
+        due.append(now.instant)
+      }
     }
     if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
     if !bufferedEvents.isEmpty { due.append(bufferedEvents.flushTime) }

@@ -15,19 +15,21 @@ struct KeyQuarantine: Sendable {
     let key: WorkKey
   }
 
-  fileprivate struct Entry {
+  fileprivate struct QuarantineRecord {
     let revision: Int64
     /// The time when the key was first skipped.
     var since: Instant?
   }
 
-  fileprivate var entries: [ReconcilerKey: Entry] = [:]
+  fileprivate var entries: [ReconcilerKey: QuarantineRecord] = [:]
 
   init(after crashes: [CrashRecord]) {
     var seen: Set<ReconcilerKey> = []
     for crash in crashes {
       let subject = ReconcilerKey(reconciler: crash.reconciler, key: crash.key)
-      if !seen.insert(subject).inserted { entries[subject] = Entry(revision: crash.revision) }
+      if !seen.insert(subject).inserted {
+        entries[subject] = QuarantineRecord(revision: crash.revision)
+      }
     }
   }
 
@@ -44,7 +46,7 @@ extension ControlComponent {
   mutating func recordCrashAttribution(_ key: WorkKey, in index: Int) {
     guard let crashContext = configuration.crashContext else { return }
     view.reader = (runners[index].name, crashContext)
-    view.beginProcessing(key)
+    view.recordKeyForCrashReport(key)
   }
 
   /// Returns whether the reconciler must skip the key, and reports it the first time.

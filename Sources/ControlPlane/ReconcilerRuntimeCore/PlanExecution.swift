@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// The execution state of a plan while its steps are committed.
 struct PlanExecution: Sendable {
-  var steps: ArraySlice<Step>
+  var steps: ArraySlice<WriteStep>
   private(set) var order: ReconcilePlan.StepOrder
   let requeueAfter: Duration?
   var context: PlanContext
@@ -14,7 +14,7 @@ struct PlanExecution: Sendable {
   var inFlight = 0
   var hasFailed = false
   /// The first rejection by the registry, which the reconciler has yet to report.
-  private var rejection: Rejection?
+  private var rejection: WriteRejection?
   private var isRejectionReported = false
   /// Whether the key is reconciled again once the informers have reached `awaitedRevisions`.
   var shouldRequeue = false
@@ -47,13 +47,13 @@ struct PlanExecution: Sendable {
     if order == .sequential { steps = [] }
   }
 
-  mutating func recordStepFailure(with rejection: Rejection) {
+  mutating func recordStepFailure(with rejection: WriteRejection) {
     self.rejection = self.rejection ?? rejection
     recordStepFailure()
   }
 
   /// Returns the first rejection once, after all steps have finished.
-  mutating func nextUnreportedRejection() -> Rejection? {
+  mutating func nextUnreportedRejection() -> WriteRejection? {
     guard isFinished, !isRejectionReported, let rejection else { return nil }
     isRejectionReported = true
     return rejection

@@ -27,7 +27,7 @@ struct ReconcilerRunner: Sendable {
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
   /// The reconciler's own index of the cache, while it is active.
-  var viewIndex: (any ViewIndex)?
+  var viewIndex: (any ClusterViewIndex)?
   /// Quarantined objects that have not been passed to the reconciler or its index.
   var withheldKeys: Set<StoreKey> = []
   var inFlight = 0
@@ -53,7 +53,9 @@ struct ReconcilerRunner: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  func mayPlan(commitsMax: Int) -> Bool { isActive && queue.depth > 0 && inFlight < commitsMax }
+  func canStartReconcile(commitsMax: Int) -> Bool {
+    isActive && queue.depth > 0 && inFlight < commitsMax
+  }
 
   /// Whether no key is ready or due, and no write is in flight.
   func isIdle(at now: Instant) -> Bool {
@@ -64,7 +66,7 @@ struct ReconcilerRunner: Sendable {
   // the runner in place, because access from outside would copy the whole value.
 
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
-    mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil
+    canStartReconcile(commitsMax: commitsMax) ? queue.dequeue() : nil
   }
 
   /// Removes and returns the keys whose plans had unsent steps when last checked.

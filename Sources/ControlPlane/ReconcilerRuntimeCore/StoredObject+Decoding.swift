@@ -61,7 +61,7 @@ extension StoredObject {
   private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool
   {
     guard case .object(let object) = key else { return false }
-    // A CRD's tree is ten times the size of its text, and `APITypes` caches the parts that are
+    // A CRD's tree is ten times the size of its text, and `APIResourceRegistry` caches the parts that are
     // used.
     return (value.count <= textBytesMax || object.kind == .customResourceDefinition)
       && kinds.contains(object.kind)

@@ -6,36 +6,38 @@ import Registry
 
 extension ReconcilePlan {
   /// Creates a plan with one step, or with none for nil.
-  init(_ step: Step?, requeueAfter: Duration? = nil) {
+  init(_ step: WriteStep?, requeueAfter: Duration? = nil) {
     self.init(step.map { [$0] } ?? [], requeueAfter: requeueAfter)
   }
 
   /// Returns a plan that makes a single write.
-  static func writing(_ intent: WriteIntent, guards: [Guard] = [], event: PlannedEvent? = nil)
+  static func singleWrite(
+    _ intent: WriteIntent, guards: [StepPrecondition] = [], event: PlannedEvent? = nil
+  )
     -> ReconcilePlan
   {
-    ReconcilePlan(Step([intent], guards: guards, event: event))
+    ReconcilePlan(WriteStep([intent], guards: guards, event: event))
   }
 
   /// Sets `requeueAfter`, unless it already has a shorter delay.
   mutating func requeue(within delay: Duration) { requeueAfter = min(requeueAfter ?? delay, delay) }
 
   /// Returns a plan that only records those of the Events that do not exist yet.
-  static func recording(_ events: [PlannedEvent], in view: ClusterView) -> ReconcilePlan {
+  static func recordingEvents(_ events: [PlannedEvent], in view: ClusterView) -> ReconcilePlan {
     ReconcilePlan(
       events.filter { $0.isUnrecorded(in: view) }.map {
-        Step([], guards: [.unchanged($0.regarding)], event: $0)
+        WriteStep([], guards: [.unchanged($0.regarding)], event: $0)
       })
   }
 }
 
-extension Step {
+extension WriteStep {
   /// Returns the step that writes the status in `json`, or nil if the object is up to date.
   static func statusUpdate(of object: StoredObject, to json: JSONObject, event: PlannedEvent? = nil)
-    -> Step?
+    -> WriteStep?
   {
     object.isEquivalent(to: json)
-      ? nil : Step([.updateStatus(from: object, to: json)], event: event)
+      ? nil : WriteStep([.updateStatus(from: object, to: json)], event: event)
   }
 }
 
@@ -49,9 +51,9 @@ extension PlannedEvent {
   }
 }
 
-extension Guard {
-  static func unchangedOrAbsent(_ key: ObjectKey, in view: ClusterView) -> Guard {
-    view[key].map(Guard.unchanged) ?? .absent(.object(key))
+extension StepPrecondition {
+  static func unchangedOrAbsent(_ key: ObjectKey, in view: ClusterView) -> StepPrecondition {
+    view[key].map(StepPrecondition.unchanged) ?? .absent(.object(key))
   }
 }
 

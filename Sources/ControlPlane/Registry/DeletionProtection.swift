@@ -23,7 +23,7 @@ public enum DeletionProtection {
   }
 
   static func checkDeletionAllowed(_ object: StoredObject, at key: ObjectKey, in view: ClusterView)
-    throws(Rejection)
+    throws(WriteRejection)
   {
     guard !object.meta.isBeingDeleted else { return }
     let advice = "protected from deletion; remove its annotation \(annotation) first"

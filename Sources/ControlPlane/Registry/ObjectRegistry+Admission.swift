@@ -19,9 +19,10 @@ extension ObjectRegistry {
   /// `AdmissionChain.runMutatingAdmission` for the two edit closures.
   @discardableResult func runMutatingAdmission(
     _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
-    _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
+    _ context: AdmissionContext, notes: inout AdmissionWarningsAndAnnotations,
+    applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
-  ) throws(Rejection) -> Bool {
+  ) throws(WriteRejection) -> Bool {
     // Patches rely on the fields that Go always encodes, such as an empty `status`.
     guard view.admission.mutates,
       var chain = makeAdmissionChain(
@@ -30,7 +31,7 @@ extension ObjectRegistry {
     let before = chain.request.object
     let mutated = try chain.runMutatingAdmission(
       notes: &notes,
-      applyDefaults: { patched throws(Rejection) in
+      applyDefaults: { patched throws(WriteRejection) in
         try applyDefaults(&patched)
         patched = patched.inSerializedForm(of: attempt.kind).withResourceVersion(of: attempt.old)
       }, readmit: readmit)
@@ -42,8 +43,8 @@ extension ObjectRegistry {
   /// Validates the final object with Pod Security, the policies and the validating webhooks.
   func runValidatingAdmission(
     _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
-    _ context: AdmissionContext, notes: inout AdmissionNotes
-  ) throws(Rejection) {
+    _ context: AdmissionContext, notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) {
     try PodSecurity.validate(object, attempt, in: view, notes: &notes)
     try NamespaceOptInAdmission.checkAnnotationsAllowed(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
@@ -60,8 +61,8 @@ extension ObjectRegistry {
   /// after mutation.
   func admitBinding(
     of pod: StoredObject, to node: String, in view: ClusterView, _ context: AdmissionContext,
-    _ notes: inout AdmissionNotes
-  ) throws(Rejection) -> String {
+    _ notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) -> String {
     guard !view.admission.isEmpty else { return node }
     let meta = pod.meta
     let binding: JSONValue = [
@@ -73,7 +74,7 @@ extension ObjectRegistry {
     ]
     let attempt = WriteAttempt(operation: .create, kind: .pod, subresource: "binding")
     var chain = makeAdmissionChain(attempt, binding.object, as: .binding, in: view, context)
-    guard let admitted = try chain?.admitDocument(notes: &notes) else { return node }
+    guard let admitted = try chain?.admitUnstoredObject(notes: &notes) else { return node }
     guard let name = admitted["target"]?["name"]?.string, !name.isEmpty else {
       throw .failed("target.name: Required value")
     }
@@ -82,14 +83,14 @@ extension ObjectRegistry {
 
   func admitDeletion(
     of object: StoredObject, _ options: DeleteOptions, in view: ClusterView,
-    _ context: AdmissionContext, _ notes: inout AdmissionNotes
-  ) throws(Rejection) {
+    _ context: AdmissionContext, _ notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) {
     guard !view.admission.isEmpty else { return }
     var attempt = WriteAttempt(
       operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
     attempt.options = options.json
     var chain = makeAdmissionChain(attempt, nil, in: view, context)
-    _ = try chain?.admitDocument(notes: &notes)
+    _ = try chain?.admitUnstoredObject(notes: &notes)
   }
 
   /// Returns the admission chain, or nil if no admission applies. `object` is nil for a deletion.

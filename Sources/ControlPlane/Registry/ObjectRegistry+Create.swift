@@ -11,18 +11,20 @@ extension ObjectRegistry {
   func create(
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let attempt = WriteAttempt(operation: .create, kind: kind)
     let admission = context.admission
     let isReplicable = kind == .pod && !view.admission.mutates
     var object: JSONObject
-    if isReplicable, let replica = context.lastPreparedPod?.preparedReplica(for: json) {
+    if isReplicable, let replica = context.lastPreparedPod?.admittedReplica(for: json) {
       object = replica
       object.metadata.uid = ObjectNames.generateUID(&context.random)
       try requireActiveNamespace(of: kind, object, in: view, into: &transaction)
     } else {
       object = try prepareObject(new: json, of: kind, in: view, &context, &transaction)
-      if isReplicable { context.lastPreparedPod = PreparedPod(submitted: json, prepared: object) }
+      if isReplicable {
+        context.lastPreparedPod = AdmittedPodCache(submitted: json, prepared: object)
+      }
     }
     let key = Self.key(of: kind, object)
     if !json.metadata.resourceVersion.isEmpty {
@@ -46,14 +48,14 @@ extension ObjectRegistry {
     if kind == .pod {
       try ServiceAccountAdmission.checkSecrets(of: object, replacing: nil, in: view)
     }
-    try Self.enforceLimits(of: kind, object, replacing: nil, in: view, into: &transaction)
+    try Self.enforceLimitsAndQuota(of: kind, object, replacing: nil, in: view, into: &transaction)
   }
 
   /// Returns a new object after defaults, mutating admission and validation.
   private func prepareObject(
     new json: JSONObject, of kind: Kind, in view: ClusterView, _ context: inout PlanContext,
     _ transaction: inout ObjectTransaction
-  ) throws(Rejection) -> JSONObject {
+  ) throws(WriteRejection) -> JSONObject {
     let rules = KindRules[kind]
     let attempt = WriteAttempt(operation: .create, kind: kind)
     let admission = context.admission
@@ -64,10 +66,10 @@ extension ObjectRegistry {
     try runBuiltInMutatingAdmission(new: &object, kind, rules, in: view, &context.random)
     let sent = object
     try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
-      patched throws(Rejection) in
+      patched throws(WriteRejection) in
       try Self.restoreSystemFields(ofNew: sent, in: &patched)
       Self.setDefaults(ofNew: &patched, kind, rules)
-    } readmit: { patched throws(Rejection) in
+    } readmit: { patched throws(WriteRejection) in
       try runBuiltInMutatingAdmission(new: &patched, kind, rules, in: view, &context.random)
     }
     if json.metadata.name.isEmpty {
@@ -86,10 +88,10 @@ extension ObjectRegistry {
   private static func withSystemFields(
     _ json: JSONObject, of kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ context: inout PlanContext
-  ) throws(Rejection) -> JSONObject {
+  ) throws(WriteRejection) -> JSONObject {
     var object = json
     try setTypeMeta(of: kind, in: &object)
-    try TypeCheck.check(object, of: kind)
+    try FieldTypeCheck.check(object, of: kind)
     var meta = object.metadata
     if meta.name.isEmpty, !meta.generateName.isEmpty {
       meta.name = generateUnusedName(kind, for: meta, in: view, &context.random)
@@ -110,7 +112,7 @@ extension ObjectRegistry {
   /// namespace or system fields.
   private static func restoreSystemFields(
     ofNew sent: JSONObject, in object: inout JSONObject
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let (before, namespace) = (sent.metadata, object.metadata.namespace)
     if !namespace.isEmpty, !namespace.hasSameBytes(of: before.namespace) {
       throw .badRequest(
@@ -146,7 +148,7 @@ extension ObjectRegistry {
   private func runBuiltInMutatingAdmission(
     new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ random: inout PRNG
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     if kind == .pod, hasServiceAccounts,
       let rejection = ServiceAccountAdmission.admitNewPod(
         &object[as: CoreV1.Pod.self], in: view, &random)
@@ -159,10 +161,10 @@ extension ObjectRegistry {
 
   /// Runs the validating plugins LimitRanger and PersistentVolumeClaimResize, and charges
   /// ResourceQuota.
-  static func enforceLimits(
+  static func enforceLimitsAndQuota(
     of kind: Kind, _ object: JSONObject, replacing old: JSONObject?, in view: ClusterView,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     guard kind.isNamespaced, old == nil || QuotaAdmission.chargesUpdates(of: kind) else { return }
     if let old, object["spec"] == old["spec"] { return }
     let name = object.metadata.name
@@ -196,7 +198,8 @@ extension ObjectRegistry {
   }
 
   /// Sets `apiVersion` and `kind` as the first fields. Rejects an object of another kind.
-  private static func setTypeMeta(of kind: Kind, in object: inout JSONObject) throws(Rejection) {
+  private static func setTypeMeta(of kind: Kind, in object: inout JSONObject) throws(WriteRejection)
+  {
     let apiVersion = object["apiVersion"]?.string ?? kind.apiVersion
     let name = object["kind"]?.string ?? kind.name
     guard apiVersion == kind.apiVersion, name == kind.name else {
@@ -217,7 +220,7 @@ extension ObjectRegistry {
   private func requireActiveNamespace(
     of kind: Kind, _ object: JSONObject, in view: ClusterView,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let name = object.metadata.namespace
     guard kind.isNamespaced, !name.isEmpty else { return }
     guard let namespace = view[ObjectKey(.namespace, name: name)] else {

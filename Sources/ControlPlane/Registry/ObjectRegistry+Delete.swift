@@ -10,12 +10,13 @@ extension ObjectRegistry {
   func delete(
     _ old: StoredObject, _ options: DeleteOptions, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
     if key.kind == .namespace, Self.immortalNamespaces.contains(key.name) {
       throw .forbidden(key.kind, name: key.name, reason: "this namespace may not be deleted")
     }
-    if key.kind == .priorityClass, PodClassAdmission.system.contains(where: { $0.name == key.name })
+    if key.kind == .priorityClass,
+      PriorityAndRuntimeClassAdmission.system.contains(where: { $0.name == key.name })
     {
       throw .forbidden(
         key.kind, name: key.name,
@@ -27,7 +28,7 @@ extension ObjectRegistry {
       try DeletionProtection.checkDeletionAllowed(old, at: key, in: view)
     }
     var object = old.json
-    Self.markDeletion(of: old, in: &object, options, now: context.now)
+    Self.setDeletionTimestamp(of: old, in: &object, options, now: context.now)
     if !old.meta.isBeingDeleted { options.disruption?.setCondition(&object, at: context.now) }
     let remainingFinalizers = Self.deletionFinalizers(of: old, options).filter {
       $0 != options.finalizerToRemove
@@ -37,7 +38,7 @@ extension ObjectRegistry {
     }
     if key.kind == .namespace { object[as: CoreV1.Namespace.self].status.phase = "Terminating" }
     if key.kind == .customResourceDefinition, !old.meta.isBeingDeleted {
-      CRDLifecycle.markDeletion(of: &object, at: context.now)
+      CRDLifecycle.setFinalizerAndTerminatingCondition(of: &object, at: context.now)
     }
     let remainingGrace = object.metadata.deletionGracePeriodSeconds ?? 0
     var isRetained = !object.metadata.finalizers.isEmpty || remainingGrace > 0
@@ -64,7 +65,7 @@ extension ObjectRegistry {
   private static let immortalNamespaces = ["default", "kube-public", "kube-system"]
 
   /// A second DELETE can only shorten the grace period.
-  private static func markDeletion(
+  private static func setDeletionTimestamp(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {
     let requested = gracePeriodSeconds(of: old, options)

@@ -11,7 +11,7 @@ extension ObjectRegistry {
   func updateSubresource(
     _ subresource: WriteIntent.Subresource, of old: StoredObject, to json: JSONObject,
     in view: ClusterView, context: PlanContext, into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
     let current = old.json.inSerializedForm(of: key.kind)
@@ -50,7 +50,7 @@ extension ObjectRegistry {
     } else {
       transaction.put(key, object)
       if subresource == .resize {
-        try Self.enforceLimits(
+        try Self.enforceLimitsAndQuota(
           of: key.kind, object, replacing: current, in: view, into: &transaction)
       }
     }

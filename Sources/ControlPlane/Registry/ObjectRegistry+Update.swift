@@ -11,10 +11,10 @@ extension ObjectRegistry {
   func update(
     _ old: StoredObject, to json: JSONObject, in view: ClusterView,
     context: inout PlanContext, into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
     let current = old.json
-    try TypeCheck.check(
+    try FieldTypeCheck.check(
       key.kind.hasStatus ? json.without("status") : json, replacing: current, of: key.kind)
     try Self.checkIdentity(of: json, replacing: old, key)
     let rules = KindRules[key.kind]
@@ -41,7 +41,7 @@ extension ObjectRegistry {
     let isMutated = try runMutatingAdmission(
       &desired, attempt, in: view, admission, notes: &transaction.notes
     ) {
-      patched throws(Rejection) in
+      patched throws(WriteRejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
       patched = Self.withDefaults(patched, replacing: current, key.kind, rules)
       if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&patched) }
@@ -54,7 +54,7 @@ extension ObjectRegistry {
       try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
-    before = before.adoptingEqualQuantities(of: object, kind: key.kind)
+    before = before.preservingQuantityFormats(of: object, kind: key.kind)
     var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
     errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
@@ -69,7 +69,8 @@ extension ObjectRegistry {
       try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.put(key, object)
       transaction.writes += allocations
-      try Self.enforceLimits(of: key.kind, object, replacing: before, in: view, into: &transaction)
+      try Self.enforceLimitsAndQuota(
+        of: key.kind, object, replacing: before, in: view, into: &transaction)
     }
   }
 
@@ -102,7 +103,7 @@ extension ObjectRegistry {
     let new = object.without("metadata", ignoredField)
     let former = before.without("metadata", ignoredField)
     let changed =
-      new != former && new != former.adoptingEqualQuantities(of: new, kind: kind)
+      new != former && new != former.preservingQuantityFormats(of: new, kind: kind)
       || kind == .deployment && userAnnotations(of: object) != userAnnotations(of: before)
       || kind == .endpointSlice && object.metadata.labels != before.metadata.labels
     let generation = old.meta.generation &+ (changed ? 1 : 0)
@@ -125,7 +126,7 @@ extension ObjectRegistry {
   func updateStatus(
     _ old: StoredObject, to json: JSONObject, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
     precondition(key.kind.hasStatus, "\(key.kind.name) has no status")
     let rules = KindRules[key.kind]
@@ -187,12 +188,12 @@ extension ObjectRegistry {
   func bind(
     _ pod: StoredObject, to targetNode: String, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let key = Self.objectKey(of: pod)
     precondition(key.kind == .pod && !targetNode.isEmpty, "pods are bound to nodes")
     let node = try admitBinding(
       of: pod, to: targetNode, in: view, context.admission, &transaction.notes)
-    func conflict(_ reason: String) -> Rejection {
+    func conflict(_ reason: String) -> WriteRejection {
       .conflict(.binding, name: key.name, reason: "pod \(key.name) \(reason)")
     }
     if let assigned = pod.pod?.node, !assigned.isEmpty {
@@ -227,7 +228,7 @@ extension ObjectRegistry {
   /// Checks that the name, namespace, uid and resourceVersion of an update match the old object.
   static func checkIdentity(
     of json: JSONObject, replacing old: StoredObject, _ key: ObjectKey
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let meta = json.metadata
     // An empty name or namespace is a mismatch, but a missing one is not.
     if let name = meta.json["name"]?.string, name != key.name {
@@ -246,7 +247,7 @@ extension ObjectRegistry {
       throw .invalid(key.kind, name: key.name, [error, error])
     }
     if !meta.resourceVersion.isEmpty, meta.resourceVersion != String(old.modRevision) {
-      throw .conflict(key.kind, name: key.name, reason: Rejection.modifiedMessage)
+      throw .conflict(key.kind, name: key.name, reason: WriteRejection.modifiedMessage)
     }
   }
 

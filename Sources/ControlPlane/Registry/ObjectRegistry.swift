@@ -46,15 +46,15 @@ public struct ObjectRegistry: Sendable {
   /// at the revisions in the intents. Throws the rejection that kube-apiserver would return. `step`
   /// must not write two objects of one API collection.
   public func transaction(
-    for step: Step, in view: ClusterView, context: inout PlanContext
-  ) throws(Rejection) -> ObjectTransaction {
+    for step: WriteStep, in view: ClusterView, context: inout PlanContext
+  ) throws(WriteRejection) -> ObjectTransaction {
     precondition(
       plantedBug.is(.twoPodsInOneTxn) || Self.hasNoDuplicateWrites(step),
       "a step writes one object of a collection")
     var transaction = step.admittedTransaction ?? ObjectTransaction()
     defer { context.admission.notes.add(transaction.notes) }
     for intent in step.intents where step.admittedTransaction == nil || intent.objectKind == nil {
-      let intent = try Self.resolvingDefinition(intent, in: view, into: &transaction)
+      let intent = try Self.resolvingCRD(intent, in: view, into: &transaction)
       try addWrites(intent, in: view, context: &context, into: &transaction)
     }
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {
@@ -71,7 +71,7 @@ public struct ObjectRegistry: Sendable {
   private func addWrites(
     _ intent: WriteIntent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     switch intent {
     case .create(let kind, let json):
       try create(kind, json, in: view, context: &context, into: &transaction)
@@ -93,7 +93,7 @@ public struct ObjectRegistry: Sendable {
       transaction.writes.append(.put(key: key, value: json.isEmpty ? Bytes() : json.bytes))
       if case .grant = key, !json.isEmpty {
         transaction.sharedUpdates.append(
-          SharedUpdate(key: key, old: old?.json ?? JSONObject(), new: json))
+          SharedKeyUpdate(key: key, old: old?.json ?? JSONObject(), new: json))
       }
     case .putMarker(let key):
       precondition(key.isWrittenDirectly, "API objects have values")
@@ -109,7 +109,7 @@ public struct ObjectRegistry: Sendable {
   }
 
   /// Whether `step` writes each API collection and each key at most once.
-  private static func hasNoDuplicateWrites(_ step: Step) -> Bool {
+  private static func hasNoDuplicateWrites(_ step: WriteStep) -> Bool {
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []
     return step.intents.allSatisfy { intent in

@@ -15,7 +15,7 @@ enum ServiceAccountAdmission {
 
   static func admitNewPod(
     _ pod: inout CoreV1.Pod, in view: ClusterView, _ random: inout PRNG
-  ) -> Rejection? {
+  ) -> WriteRejection? {
     let meta = pod.metadata
     guard meta.annotations["kubernetes.io/config.mirror"] == nil else { return nil }
     let given = pod.spec.serviceAccountName
@@ -42,7 +42,7 @@ enum ServiceAccountAdmission {
   /// it.
   static func checkSecrets(
     of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let (meta, given) = (pod.metadata, CoreV1.Pod(pod).spec.serviceAccountName)
     // A pod that claims to be a mirror pod gets no default account.
     let name = given.isEmpty ? "default" : given

@@ -21,7 +21,7 @@ public enum TransactionValidator {
   /// update, which must leave a larger margin than a status update or a binding.
   public static func validateWrites(
     _ transaction: ObjectTransaction, in view: ClusterView, changesSpec: Bool
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     for write in transaction.writes {
       switch write {
       case .put(let key, let value), .putEvent(let key, let value):
@@ -41,7 +41,7 @@ public enum TransactionValidator {
             "the storage key, which includes the name, may not be more than \(keyBytesMax) bytes")
         throw .invalid(written.key.kind, name: written.key.name.truncated(), [error])
       }
-      try checkCounters(of: written.json, at: written.key, in: view)
+      try checkStatusIntegerRange(of: written.json, at: written.key, in: view)
       guard written.json.metadata.deletionTimestamp == nil else { continue }
       for write in transaction.writes where write.key == key {
         switch write {
@@ -53,7 +53,7 @@ public enum TransactionValidator {
     }
   }
 
-  private static func checkKey(_ key: StoreKey) throws(Rejection) {
+  private static func checkKey(_ key: StoreKey) throws(WriteRejection) {
     guard StoreKey(key.bytes) != key else { return }
     throw .badRequest(
       "invalid storage key \(key.bytes.text.truncated()): "
@@ -62,7 +62,7 @@ public enum TransactionValidator {
 
   private static func checkSyntax(
     of value: Bytes, at key: StoreKey, in view: ClusterView
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     if case .record = key { return }
     // Text that `JSONMemberOffsets` accepts is valid and not deeply nested, and this check is much
     // cheaper than parsing.
@@ -89,22 +89,22 @@ public enum TransactionValidator {
 
   /// Rejects a status counter that exceeds 32 bits. Reconcilers add to counters that a client may
   /// have set to their maximum, and their status updates have no other type check.
-  private static func checkCounters(
+  private static func checkStatusIntegerRange(
     of object: JSONObject, at key: ObjectKey, in view: ClusterView
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     guard !key.kind.isCustom, object["status"]?.hasIntegerBeyond32Bits == true else { return }
-    do throws(Rejection) {
-      try TypeCheck.check(object, of: key.kind)
+    do throws(WriteRejection) {
+      try FieldTypeCheck.check(object, of: key.kind)
     } catch {
       // An invalid object that an earlier release stored must remain deletable.
-      if let old = view[key], (try? TypeCheck.check(old.json, of: key.kind)) == nil { return }
+      if let old = view[key], (try? FieldTypeCheck.check(old.json, of: key.kind)) == nil { return }
       throw error
     }
   }
 
   private static func checkSize(
     of value: Bytes, at key: ObjectKey, in view: ClusterView, changesSpec: Bool
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     let reserved = changesSpec && key.kind != .controllerRevision ? 64 << 10 : 16 << 10
     let limit = requestBytesMax - reserved
     // The store itself rejects a larger value, unless its administrator has raised the limit.

@@ -59,7 +59,7 @@ struct HostImageFileTree {
     }
   }
 
-  func writeTar(to output: TarOutput) throws {
+  func writeTar(to output: StreamingTarWriter) throws {
     for (path, node) in nodes.sorted(by: { $0.key.parts.lexicographicallyPrecedes($1.key.parts) }) {
       switch node {
       case .directory(let mode): try output.write(TarWriter.directoryHeader(path, mode: mode))

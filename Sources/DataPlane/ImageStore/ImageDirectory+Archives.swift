@@ -7,17 +7,18 @@ extension ImageDirectory {
   /// nil, reads standard input. `name` overrides the names in an archive with a single image.
   public func importArchive(
     _ file: String?, as name: ImageReference?, observer: @escaping LayerProgress.Observer
-  ) throws(ImageError) -> [StoredImage] {
+  ) throws(ImageError) -> [ImageCatalogEntry] {
     try withWorkspace(to: "load the archive") { workspace in
-      let archive = try LoadedArchive(Self.seekablePath(file, in: workspace), into: workspace)
+      let archive = try ImportedImageArchive(
+        Self.seekablePath(file, in: workspace), into: workspace)
       let entries = try archive.indexEntries()
       guard name == nil || Set(entries.map(\.content)).count == 1 else {
-        throw LoadedArchive.malformedArchiveError(
+        throw ImportedImageArchive.malformedArchiveError(
           "it contains several images, but --name applies to only one; omit --name")
       }
       return try entries.prefix(name == nil ? entries.count : 1).map { entry in
         guard let name = try name ?? entry.name.map(ImageReference.init) else {
-          throw LoadedArchive.malformedArchiveError(
+          throw ImportedImageArchive.malformedArchiveError(
             "it contains an image without a name; specify one with --name")
         }
         return try ImageInstaller(workspace: workspace, observer: observer)
@@ -31,7 +32,7 @@ extension ImageDirectory {
     let kind = try file.map { try Files.status($0).kind }
     if let file, kind == .file { return file }
     if kind == .directory {
-      throw LoadedArchive.malformedArchiveError(
+      throw ImportedImageArchive.malformedArchiveError(
         "it is a directory; create a tar file from it first")
     }
     let path = workspace.uniquePath()
@@ -53,7 +54,7 @@ extension ImageDirectory {
   ) throws(ImageError) {
     try withWorkspace(to: "read the images") { workspace in
       let images = try names.map { try prepareExport($0, workspace) }
-      let output = TarOutput(write: write)
+      let output = StreamingTarWriter(write: write)
       for file in ArchiveIndex.indexFiles(for: images) {
         try output.addFile(file.path, contents: file.contents)
       }

@@ -8,13 +8,13 @@ extension ImageDirectory {
   @discardableResult
   public func buildImage(
     _ name: ImageReference, fromHost programs: [String]
-  ) throws(ImageError) -> StoredImage {
+  ) throws(ImageError) -> ImageCatalogEntry {
     precondition(!programs.isEmpty, "an image is built of at least one program")
     return try withWorkspace(to: "build the image") { workspace in
       var tree = HostImageFileTree()
       for program in programs { try tree.add(HostProgram(program)) }
       let partialBlob = try PartialBlob(workspace.uniquePath())
-      try tree.writeTar(to: TarOutput(write: partialBlob.append))
+      try tree.writeTar(to: StreamingTarWriter(write: partialBlob.append))
       let layer = try workspace.storeBlob(partialBlob)
       let first = TarPath(programs[0]).name.text
       let configuration = ImageConfiguration(

@@ -10,7 +10,7 @@ extension ImageDirectory {
     _ name: ImageReference, settings: RegistrySettings, secrets: PullSecrets,
     provided: ProvidedCredentials = ProvidedCredentials(),
     observer: @escaping LayerProgress.Observer
-  ) throws(ImageError) -> StoredImage {
+  ) throws(ImageError) -> ImageCatalogEntry {
     var plan = PullPlan(name, settings: settings, secrets: secrets, provided: provided)
     while true {
       let registry = RegistrySession(plan.route, settings: settings)
@@ -48,7 +48,7 @@ extension ImageDirectory {
   /// Hub counts only GET requests toward its rate limit.
   private func revalidateCachedImage(
     _ name: ImageReference, at registry: RegistrySession, _ workspace: ImageWorkspace
-  ) throws -> StoredImage? {
+  ) throws -> ImageCatalogEntry? {
     guard let image = try readCatalog().image(named: name), !image.isImported,
       try registry.fetchManifestDigest(of: name.version) == image.digest,
       // Only a GET request proves that other credentials have access to a private image.

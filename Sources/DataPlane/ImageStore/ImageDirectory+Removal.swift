@@ -10,9 +10,9 @@ extension ImageDirectory {
   /// `describe` converts that pod's directory to a name for the error message.
   public func removeTagOrImage(_ name: String, describe: (String) -> String) throws(ImageError) {
     guard try !readCatalog().images.isEmpty else { throw .unknownImage(name) }
-    try withImageErrors(to: "remove \(name)") {
+    try mapErrorsToImageError(to: "remove \(name)") {
       try updateCatalog {
-        try $0.removeTagOrImage(name, holders: pruneAndListHolders().mapValues(describe))
+        try $0.removeTagOrImage(name, holders: pruneAndListImageUsers().mapValues(describe))
       }
       try removeUnreferencedFiles()
     }
@@ -21,20 +21,20 @@ extension ImageDirectory {
   /// Removes the temporary files of interrupted pulls and builds.
   public func removeTemporaryFiles() throws(ImageError) {
     guard Files.exists(work) else { return }
-    try withImageErrors(to: "remove temporary files") { try removeUnreferencedFiles() }
+    try mapErrorsToImageError(to: "remove temporary files") { try removeUnreferencedFiles() }
   }
 
   /// Removes temporary files and, if the disk is too full, the least recently used images.
   /// Returns the removed images. An urgent collection removes all unused images.
   func collectGarbage(
-    isUrgent: Bool, policy: ImageCollectionPolicy
-  ) throws(ImageError) -> [StoredImage] {
+    isUrgent: Bool, policy: ImageGCPolicy
+  ) throws(ImageError) -> [ImageCatalogEntry] {
     guard Files.exists(work) else { return [] }
-    return try withImageErrors(to: "garbage collect images") {
+    return try mapErrorsToImageError(to: "garbage collect images") {
       let isTooFull = try isUrgent || policy.shouldStart(atUsedPercent: diskUsePercent())
-      _ = try withLock(pruneAndListHolders)
+      _ = try withLock(pruneAndListImageUsers)
       try removeUnreferencedFiles(olderThan: isTooFull ? nil : Self.leftoverAgeMax)
-      var evicted: [StoredImage] = []
+      var evicted: [ImageCatalogEntry] = []
       while isTooFull, try isUrgent || policy.shouldContinue(atUsedPercent: diskUsePercent()),
         let image = try updateCatalog({
           try $0.evictLeastRecentlyUsed(idleTimes: idleTimes(of: $0.images), policy: policy)
@@ -97,7 +97,7 @@ extension ImageDirectory {
 
   /// Returns the directory of one pod for each image in use, and removes the links in `holds` whose
   /// pod directory no longer exists. The caller must hold the lock.
-  private func pruneAndListHolders() throws -> [ContentDigest: String] {
+  private func pruneAndListImageUsers() throws -> [ContentDigest: String] {
     var holders: [ContentDigest: String] = [:]
     for name in try Files.list(holds) {
       guard let id = ContentDigest("sha256:" + name.prefix { $0 != "-" }) else { continue }
@@ -112,8 +112,8 @@ extension ImageDirectory {
     return holders
   }
 
-  private func idleTimes(of images: [StoredImage]) throws -> [ContentDigest: Duration] {
-    let held = try pruneAndListHolders()
+  private func idleTimes(of images: [ImageCatalogEntry]) throws -> [ContentDigest: Duration] {
+    let held = try pruneAndListImageUsers()
     var times: [ContentDigest: Duration] = [:]
     for image in images where held[image.id] == nil {
       times[image.id] = try age(of: blobPath(image.id))

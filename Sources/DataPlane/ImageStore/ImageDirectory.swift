@@ -7,8 +7,8 @@ import Linux
 ///     catalog.json       the complete images; replaced last, after everything else is durable
 ///     blobs/<digest>     manifests, configurations and compressed layers, all verified
 ///     layers/<diff id>/  unpacked layers, in the format of overlayfs
-///     directories/<diff id>  the `LayerDirectories` of an unpacked layer
-///     metadata/<id>/     the metadata layer of an image that needs one; see `MetadataLayerPlan`
+///     directories/<diff id>  the `LayerDirectoryProperties` of an unpacked layer
+///     metadata/<id>/     the metadata layer of an image that needs one; see `DirectoryMetadataLayerPlan`
 ///     partial/<digest>   downloads that can be resumed, and the records of `BlobReusePolicy`
 ///     holds/<id>-<hash>  a link to the directory of a pod that uses the image
 ///     work/<random>/     see `ImageWorkspace`
@@ -35,12 +35,16 @@ public struct ImageDirectory: Sendable {
   /// Returns the path of a manifest, a configuration or a compressed layer.
   public func blobPath(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
   func layerPath(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
-  func directoriesFilePath(_ diffID: ContentDigest) -> String { directories + "/" + diffID.hex }
+  func directoryPropertiesFilePath(_ diffID: ContentDigest) -> String {
+    directories + "/" + diffID.hex
+  }
   func metadataLayerPath(_ id: ContentDigest) -> String { metadata + "/" + id.hex }
 
   public func readCatalog() throws(ImageError) -> ImageCatalog {
     func read(_ file: String) throws(ImageError) -> Bytes? {
-      try withImageErrors(to: "read the list of local images") { try Files.readIfPresent(file) }
+      try mapErrorsToImageError(to: "read the list of local images") {
+        try Files.readIfPresent(file)
+      }
     }
     guard let bytes = try read(catalogFile) else { return ImageCatalog() }
     do throws(ImageError) {
@@ -52,11 +56,11 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Protects the image that `choose` returns from removal while the path `holder` exists.
-  func holdImage(
-    for holder: String, _ choose: (ImageCatalog) -> StoredImage?
-  ) throws(ImageError) -> LocalImage? {
+  func pinImage(
+    for holder: String, _ choose: (ImageCatalog) -> ImageCatalogEntry?
+  ) throws(ImageError) -> UnpackedImage? {
     guard Files.exists(catalogFile) else { return nil }
-    return try withImageErrors(to: "mark the image as in use") {
+    return try mapErrorsToImageError(to: "mark the image as in use") {
       try withLock {
         guard let image = choose(try readCatalog()) else { return nil }
         let link = "\(holds)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
@@ -130,7 +134,8 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Runs `body` and converts system errors to `ImageError`. Called at the module's entry points.
-  func withImageErrors<Value>(to action: String, _ body: () throws -> Value) throws(ImageError)
+  func mapErrorsToImageError<Value>(to action: String, _ body: () throws -> Value)
+    throws(ImageError)
     -> Value
   {
     do { return try body() } catch let error as ImageError { throw error } catch let error as Errno

@@ -16,7 +16,8 @@ struct ImageInstaller: Sendable {
   private var directory: ImageDirectory { workspace.directory }
 
   /// Adds the image whose index or manifest is `topLevel`.
-  func installImage(_ topLevel: BlobDescriptor, as name: ImageReference) throws -> StoredImage {
+  func installImage(_ topLevel: BlobDescriptor, as name: ImageReference) throws -> ImageCatalogEntry
+  {
     if case .digest(let expected) = name.version, expected != topLevel.digest {
       throw ImageError.wrongDigest(expected: expected, actual: topLevel.digest)
     }
@@ -24,7 +25,7 @@ struct ImageInstaller: Sendable {
     let configuration = try fetchDocument(
       manifest.configuration, .blob(manifest.configuration.digest))
     let diffIDs = try ImageConfiguration(configuration).diffIDs(of: manifest, on: .host)
-    var image = StoredImage(
+    var image = ImageCatalogEntry(
       name, digest: topLevel.digest, manifest: digest, blobs: manifest, diffIDs: diffIDs)
     try workspace.protectFromCollection(image.contents)
     try installLayers(manifest.layers, of: image)
@@ -61,8 +62,8 @@ struct ImageInstaller: Sendable {
     return try directory.readDocument(blob.digest)
   }
 
-  private func installLayers(_ blobs: [BlobDescriptor], of image: StoredImage) throws {
-    let installation = try LayerInstallation(of: image, in: workspace)
+  private func installLayers(_ blobs: [BlobDescriptor], of image: ImageCatalogEntry) throws {
+    let installation = try LayerInstaller(of: image, in: workspace)
     let progress = Guarded(blobs.map { LayerProgress(blob: $0) })
     try forEachInParallel(blobs.indices, threads: Self.parallelLayersMax) { index in
       let blob = blobs[index]
@@ -103,7 +104,7 @@ struct ImageInstaller: Sendable {
       let actual = partialBlob.finish()
       if actual == blob {
         try access.recordDownload()
-        return try partialBlob.publish(as: target)
+        return try partialBlob.syncAndRename(as: target)
       }
       try partialBlob.reset()
       // Start again: the bad data may come from another endpoint or from a power failure.

@@ -20,7 +20,7 @@ public final class ImageService {
   private let garbageCollectionPool: WorkerPool
   /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
   private var pulls: [PullKey: [ImageRequester]] = [:]
-  public var collectionPolicy = ImageCollectionPolicy()
+  public var collectionPolicy = ImageGCPolicy()
   private var isCollecting = false
   private var isClosed = false
   /// Returns the node's credentials for an image. It runs on a pull thread, and may block.
@@ -71,7 +71,7 @@ public final class ImageService {
     } catch {
       return loop.submitLocally { completion(.invalidName(error.description)) }
     }
-    holdImage(for: client) { catalog in
+    pinImage(for: client) { catalog in
       guard request.policy != .always, let image = catalog.image(named: name) else { return nil }
       let fingerprints = PullSecrets(request.secrets).all.map(\.fingerprint)
       return image.allowsAccess(fingerprints: fingerprints) ? image : nil
@@ -161,8 +161,8 @@ public final class ImageService {
     }
   }
 
-  private func deliverImage(_ pulled: StoredImage, to client: ImageRequester) {
-    holdImage(for: client) { catalog in
+  private func deliverImage(_ pulled: ImageCatalogEntry, to client: ImageRequester) {
+    pinImage(for: client) { catalog in
       catalog.images.contains { $0.id == pulled.id } ? pulled : nil
     } then: { image in
       client.completion(
@@ -172,12 +172,12 @@ public final class ImageService {
   }
 
   /// Protects the chosen image from removal. A failure goes to the client, and `then` does not run.
-  private func holdImage(
-    for client: ImageRequester, _ choose: @escaping @Sendable (ImageCatalog) -> StoredImage?,
-    then: @escaping (LocalImage?) -> Void
+  private func pinImage(
+    for client: ImageRequester, _ choose: @escaping @Sendable (ImageCatalog) -> ImageCatalogEntry?,
+    then: @escaping (UnpackedImage?) -> Void
   ) {
     offload(to: lookupPool) { [directory, holder = client.holder] in
-      try directory.holdImage(for: Self.absolutePath(holder), choose)
+      try directory.pinImage(for: Self.absolutePath(holder), choose)
     } completion: { outcome in
       switch outcome {
       case .success(let image): then(image)
@@ -190,7 +190,7 @@ public final class ImageService {
     to pool: WorkerPool, _ work: @escaping @Sendable () throws -> Value,
     completion: @escaping (Result<Value, any Error>) -> Void
   ) {
-    loop.offload(to: pool) {
+    loop.runInBackground(to: pool) {
       Result(catching: work)
     } completion: { [self] outcome in
       if !isClosed { completion(outcome) }

@@ -44,7 +44,7 @@ final class ImageWorkspace: Sendable {
     let blob = partialBlob.finish()
     try protectFromCollection([blob.digest])
     if !Files.exists(directory.blobPath(blob.digest)) {
-      try partialBlob.publish(as: directory.blobPath(blob.digest))
+      try partialBlob.syncAndRename(as: directory.blobPath(blob.digest))
     }
     return blob
   }
@@ -77,10 +77,10 @@ extension ImageDirectory {
       throw .host(
         action: action, reason: "must run as root to set the owners of the files in image layers")
     }
-    return try withImageErrors(to: action) {
+    return try mapErrorsToImageError(to: action) {
       try createDirectories()
       let workspace = try withLock { try ImageWorkspace(in: self) }
-      let outcome = Result { try withImageErrors(to: action) { try body(workspace) } }
+      let outcome = Result { try mapErrorsToImageError(to: action) { try body(workspace) } }
       try workspace.remove()
       // Delete partial downloads: the store and the pods need the space more than a retry does.
       if case .failure(ImageError.diskFull) = outcome { try removeUnreferencedFiles() }

@@ -73,7 +73,8 @@ final class LayerPathResolver {
     return current
   }
 
-  func lookUp(_ path: TarPath, followsLinks: Bool) throws -> MetadataLayerPlan.LookupResult {
+  func lookUp(_ path: TarPath, followsLinks: Bool) throws -> DirectoryMetadataLayerPlan.LookupResult
+  {
     let directory: OpenLayerDirectory
     do {
       directory = try followsLinks ? resolveDirectory(path) : openDirectory(path)

@@ -16,7 +16,7 @@ final class LayerUnpacker {
   /// The most recently resolved directory. Consecutive entries usually have the same parent.
   private var cached: (path: TarPath, directory: LayerPathResolver.OpenLayerDirectory)?
   /// The properties of each directory. The paths here and in `times` contain no symbolic links.
-  private var properties: [TarPath: LayerDirectories.DirectoryProperties] = [:]
+  private var properties: [TarPath: LayerDirectoryProperties.DirectoryProperties] = [:]
   /// The modification time of each directory. `finish` sets these, because creating an entry
   /// changes the time of its directory.
   private var times: [TarPath: Duration] = [:]
@@ -55,12 +55,12 @@ final class LayerUnpacker {
   }
 
   /// Completes the layer after its last entry.
-  func finish() throws -> LayerDirectories {
+  func finish() throws -> LayerDirectoryProperties {
     for (path, time) in times {
       // A later entry may have replaced the directory.
       try tree.openIfExists(path)?.withEntry(".") { try $0.setTimes(time) }
     }
-    return LayerDirectories(properties)
+    return LayerDirectoryProperties(properties)
   }
 
   private static func addingPathToErrors(_ path: TarPath, _ body: () throws -> Void) throws {
@@ -114,7 +114,7 @@ final class LayerUnpacker {
     case .file: file = try destination.open([.write, .create, .exclusive])
     case .directory:
       if !isMerged { try makeDirectory(destination, path: path, isOpaque: existing != nil) }
-      try addDirectoryUsage(
+      try enforceDirectorySizeLimit(
         bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
       properties[path]?.isImplicit = false
       // Copy the bytes to avoid retaining the whole PAX header.
@@ -170,9 +170,9 @@ final class LayerUnpacker {
   /// A directory that replaces a whiteout or a file must be opaque to keep lower layers hidden.
   private func makeDirectory(_ destination: RawDirectoryEntry, path: TarPath, isOpaque: Bool) throws
   {
-    try addDirectoryUsage(bytes: 128 + path.bytes.count)
+    try enforceDirectorySizeLimit(bytes: 128 + path.bytes.count)
     try destination.makeDirectory()
-    (properties[path], times[path]) = (LayerDirectories.DirectoryProperties(), nil)
+    (properties[path], times[path]) = (LayerDirectoryProperties.DirectoryProperties(), nil)
     if isOpaque { try makeOpaque(destination, path: path) }
   }
 
@@ -181,7 +181,7 @@ final class LayerUnpacker {
     properties[path]?.isOpaque = true
   }
 
-  private func addDirectoryUsage(bytes: Int) throws(ImageError) {
+  private func enforceDirectorySizeLimit(bytes: Int) throws(ImageError) {
     directoryBytes += bytes
     guard directoryBytes <= Self.directoryBytesMax else {
       throw .malformed(

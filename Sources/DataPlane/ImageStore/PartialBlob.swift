@@ -35,7 +35,7 @@ final class PartialBlob {
     BlobDescriptor(digest: ContentDigest(sha256: hash.finish()), sizeBytes: sizeBytes)
   }
 
-  func publish(as target: String) throws(Errno) {
+  func syncAndRename(as target: String) throws(Errno) {
     try file.syncData()
     try Files.rename(path, to: target)
   }

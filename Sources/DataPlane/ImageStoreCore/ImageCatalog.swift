@@ -3,7 +3,7 @@ import JSON
 
 /// The list of complete images in an image directory, and the rules for adding and removing them.
 public struct ImageCatalog: Equatable, Sendable {
-  public private(set) var images: [StoredImage] = []
+  public private(set) var images: [ImageCatalogEntry] = []
 
   /// The maximum number of pull secret fingerprints for one image. Without a limit, rotated secrets
   /// would accumulate.
@@ -15,7 +15,7 @@ public struct ImageCatalog: Equatable, Sendable {
   public init(_ bytes: Bytes, file: String) throws(ImageError) {
     let document = try JSONValue(bytes, as: file)
     let records = document["images"]?.array
-    images = records?.compactMap(StoredImage.init) ?? []
+    images = records?.compactMap(ImageCatalogEntry.init) ?? []
     guard document["format"] == Self.format, images.count == records?.count else {
       throw .malformed(file, reason: "it is damaged, or was written by a newer version of Keelson")
     }
@@ -26,7 +26,7 @@ public struct ImageCatalog: Equatable, Sendable {
     return Bytes(document.text())
   }
 
-  public func image(named name: ImageReference) -> StoredImage? {
+  public func image(named name: ImageReference) -> ImageCatalogEntry? {
     let text = name.description
     return images.first { $0.names.contains(text) }
   }
@@ -38,7 +38,7 @@ public struct ImageCatalog: Equatable, Sendable {
   }
 
   /// Adds an image, and removes its tags from all other images.
-  public mutating func add(_ image: StoredImage) {
+  public mutating func add(_ image: ImageCatalogEntry) {
     for index in images.indices { images[index].tags.removeAll(where: image.tags.contains) }
     guard let index = index(of: image) else { return images.append(image) }
     var existing = images[index]
@@ -80,9 +80,9 @@ public struct ImageCatalog: Equatable, Sendable {
   /// Removes the least recently used image, and returns nil if none can be removed. `idleTimes` has
   /// the IDs of the images that no pod uses. An imported image is kept as long as it has a tag.
   public mutating func evictLeastRecentlyUsed(
-    idleTimes: [ContentDigest: Duration], policy: ImageCollectionPolicy = ImageCollectionPolicy()
-  ) -> StoredImage? {
-    func idleTime(_ image: StoredImage) -> Duration { idleTimes[image.id] ?? .zero }
+    idleTimes: [ContentDigest: Duration], policy: ImageGCPolicy = ImageGCPolicy()
+  ) -> ImageCatalogEntry? {
+    func idleTime(_ image: ImageCatalogEntry) -> Duration { idleTimes[image.id] ?? .zero }
     let candidates = images.filter {
       idleTimes[$0.id] != nil && idleTime($0) >= policy.idleTimeMin
         && (!$0.isImported || $0.tags.isEmpty)
@@ -92,7 +92,7 @@ public struct ImageCatalog: Equatable, Sendable {
     return oldest
   }
 
-  private func index(of image: StoredImage) -> Int? {
+  private func index(of image: ImageCatalogEntry) -> Int? {
     images.firstIndex { $0.repository == image.repository && $0.digest == image.digest }
   }
 }

@@ -35,8 +35,8 @@ public struct PullProgress: Hashable, Sendable {
 /// The result of an `ImageRequest`.
 public enum ImageRequestResult: Hashable, Sendable {
   /// The image was already present, and no registry was contacted.
-  case present(LocalImage)
-  case pulled(LocalImage)
+  case present(UnpackedImage)
+  case pulled(UnpackedImage)
   /// The image is not present, and the pull policy is `Never`.
   case absent
   /// The image name is invalid. The value is the reason.

@@ -5,9 +5,9 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// Sends the requests of a `CollectionFollower`, on the loop's thread.
+/// Sends the requests of a `ListWatchStateMachine`, on the loop's thread.
 final class CollectionWatch {
-  private var follower: CollectionFollower
+  private var follower: ListWatchStateMachine
   private let route: APITransport
   private let loop: EventLoop
   private let output: AsyncStream<CollectionChange>.Continuation
@@ -23,7 +23,7 @@ final class CollectionWatch {
     _ path: String, route: APITransport, loop: EventLoop,
     sendingTo output: AsyncStream<CollectionChange>.Continuation
   ) {
-    follower = CollectionFollower(path: path)
+    follower = ListWatchStateMachine(path: path)
     self.route = route
     self.loop = loop
     self.output = output
@@ -40,7 +40,7 @@ final class CollectionWatch {
   }
 
   private func sendRequest() {
-    let maximumDuration = Duration.seconds(CollectionFollower.watchSeconds) + Self.timeout
+    let maximumDuration = Duration.seconds(ListWatchStateMachine.watchSeconds) + Self.timeout
     timer = loop.schedule(after: maximumDuration) { [self] in handle(.failed(.timedOut)) }
     stream = route.stream(follower.target, headTimeout: Self.timeout, handler: handle)
   }

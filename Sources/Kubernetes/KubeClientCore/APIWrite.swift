@@ -17,12 +17,12 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Fails with 409 if the object exists.
-  public static func create(_ address: ObjectAddress, _ fields: JSONValue) -> APIWrite {
+  public static func create(_ address: APIObjectReference, _ fields: JSONValue) -> APIWrite {
     APIWrite(method: "POST", path: address.collectionPath, body: address.makeObject(fields))
   }
 
   /// Applies the fields with server-side apply. `manager` takes ownership of conflicting fields.
-  public static func apply(_ address: ObjectAddress, _ fields: JSONValue, manager: String)
+  public static func apply(_ address: APIObjectReference, _ fields: JSONValue, manager: String)
     -> APIWrite
   {
     APIWrite(
@@ -32,14 +32,14 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
 
   /// Applies a merge patch (RFC 7386). If it has a `resourceVersion` that is not current, it fails
   /// with 409.
-  public static func patch(_ address: ObjectAddress, _ patch: JSONValue) -> APIWrite {
+  public static func patch(_ address: APIObjectReference, _ patch: JSONValue) -> APIWrite {
     APIWrite(
       method: "PATCH", path: address.path, body: patch, contentType: "application/merge-patch+json")
   }
 
   /// Replaces the entire status. Fails with 409 if the object has changed since `observed`.
   public static func replaceStatus(
-    _ address: ObjectAddress, _ status: JSONValue, observed: JSONValue
+    _ address: APIObjectReference, _ status: JSONValue, observed: JSONValue
   )
     -> APIWrite
   {
@@ -49,7 +49,7 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Deletes the object and its dependents. Succeeds if the object does not exist.
-  public static func delete(_ address: ObjectAddress) -> APIWrite {
+  public static func delete(_ address: APIObjectReference) -> APIWrite {
     APIWrite(method: "DELETE", path: address.path, body: ["propagationPolicy": "Background"])
   }
 

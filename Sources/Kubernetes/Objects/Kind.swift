@@ -39,7 +39,7 @@ public struct Kind: Sendable {
   }
 
   /// Creates a kind that a CustomResourceDefinition defines. A store key contains no version, name
-  /// or definition, so the kind of a key lacks them; `APITypes` has them.
+  /// or definition, so the kind of a key lacks them; `APIResourceRegistry` has them.
   public init(
     customGroup group: String, version: String = "", name: String = "", plural: String,
     isNamespaced: Bool, definition: (any KindDefinition)? = nil
@@ -147,14 +147,14 @@ extension Kind {
 
   private static let byPlural = Dictionary(uniqueKeysWithValues: all.map { ($0.plural, $0) })
 
-  public static func stored(plural: String) -> Kind? { byPlural[plural] }
+  public static func storedKind(plural: String) -> Kind? { byPlural[plural] }
 
   public static func storedKind(apiVersion: String, name: String) -> Kind? {
     all.first { $0.name == name && $0.apiVersion == apiVersion }
   }
 
   private static func requiredStoredKind(_ plural: String) -> Kind {
-    guard let kind = stored(plural: plural) else {
+    guard let kind = storedKind(plural: plural) else {
       preconditionFailure("schema/resources.txt keeps no \(plural)")
     }
     return kind

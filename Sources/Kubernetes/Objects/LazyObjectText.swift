@@ -9,7 +9,7 @@ final class LazyObjectText: Sendable {
   private let key: StoreKey
   private let retainsTree: Bool
   private let subtrees: Guarded<SharedSubtrees>
-  private let parsed = LazyValue<ObjectContent>()
+  private let parsed = LazyValue<ParsedObjectContent>()
 
   /// Returns nil if the text must be parsed immediately: `JSONMemberOffsets` does not support it,
   /// it is too long for the parser, or it may have a different name than its key.
@@ -27,8 +27,8 @@ final class LazyObjectText: Sendable {
     self.subtrees = subtrees
   }
 
-  var content: ObjectContent {
-    parsed.value { ObjectContent(parse(), at: key, keepsTree: retainsTree) }
+  var content: ParsedObjectContent {
+    parsed.value { ParsedObjectContent(parse(), at: key, keepsTree: retainsTree) }
   }
 
   private func parse() -> JSONObject {

@@ -126,7 +126,7 @@ extension Resource {
   /// The storage version of the resource's kind, or nil if Keelson does not store it.
   public var storedKind: Kind? {
     if isStored { return kind }
-    guard let stored = Kind.stored(plural: kind.plural), stored == kind else { return nil }
+    guard let stored = Kind.storedKind(plural: kind.plural), stored == kind else { return nil }
     return stored
   }
 }

@@ -50,11 +50,11 @@ public enum StoreKey: Hashable, Sendable {
   /// `/allocations/<pool>/<name>`: allocated to the Service in its value.
   case allocation(AllocationPool, name: String)
   /// `/network/services/...`, `/network/endpoints/...` or `/network/nodes/...`
-  case record(NetworkKey)
+  case record(NetworkRecordKey)
   /// `/network/drains/<uid>`: the deleted pod waits until the proxies have dropped it.
   case drain(uid: String)
   /// `/network/policy/...`: the records that nodes need to enforce network policies.
-  case policy(PolicyKey)
+  case policy(NetworkPolicyKey)
   /// `/network/balancers/<address>`: the Service that owns the address, and the nodes that announce
   /// it.
   case balancer(String)
@@ -130,10 +130,10 @@ extension StoreKey {
     case "network" where parts.count == 4 && parts[2] == "balancers" && !parts[3].isEmpty:
       self = .balancer(parts[3])
     case "network" where parts[2] == "policy":
-      guard let key = PolicyKey(bytes) else { return nil }
+      guard let key = NetworkPolicyKey(bytes) else { return nil }
       self = .policy(key)
     case "network":
-      guard let key = NetworkKey(bytes) else { return nil }
+      guard let key = NetworkRecordKey(bytes) else { return nil }
       self = .record(key)
     default: return nil
     }
@@ -149,7 +149,7 @@ extension StoreKey {
         ObjectKey(kind, namespace: isNamespaced ? parts[2] : "", name: parts[parts.count - 1]))
       return
     }
-    guard let kind = Kind.stored(plural: parts[0]), parts.count == (kind.isNamespaced ? 3 : 2),
+    guard let kind = Kind.storedKind(plural: parts[0]), parts.count == (kind.isNamespaced ? 3 : 2),
       parts.allSatisfy({ !$0.isEmpty }), let name = parts.last
     else { return nil }
     self = .object(ObjectKey(kind, namespace: kind.isNamespaced ? parts[1] : "", name: name))
@@ -221,7 +221,7 @@ extension KeyCollection: Comparable {
     case .nodes: Bytes("/nodes/")
     case .candidates: Bytes("/election/")
     case .allocations: Bytes("/allocations/")
-    case .network: NetworkKey.prefix
+    case .network: NetworkRecordKey.prefix
     }
   }
 

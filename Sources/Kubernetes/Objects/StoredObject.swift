@@ -17,7 +17,7 @@ public final class StoredObject: Sendable {
   private let state: State
 
   private enum State: Sendable {
-    case parsed(ObjectContent)
+    case parsed(ParsedObjectContent)
     case unparsed(LazyObjectText)
   }
 
@@ -34,7 +34,7 @@ public final class StoredObject: Sendable {
     self.createRevision = createRevision
     self.modRevision = modRevision
     self.lease = lease
-    state = .parsed(ObjectContent(json, at: key, keepsTree: retainsTree))
+    state = .parsed(ParsedObjectContent(json, at: key, keepsTree: retainsTree))
   }
 
   /// Creates an object that is parsed on first access to anything other than `indexFields`. Returns
@@ -53,7 +53,7 @@ public final class StoredObject: Sendable {
     state = .unparsed(text)
   }
 
-  private var content: ObjectContent {
+  private var content: ParsedObjectContent {
     switch state {
     case .parsed(let content): content
     case .unparsed(let text): text.content

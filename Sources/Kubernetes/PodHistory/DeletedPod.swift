@@ -107,7 +107,8 @@ public struct DeletedPod: Equatable, Sendable {
     let (stem, suffix) = (owner[slash..<dash], String(owner[dash...].dropFirst()))
     switch owner[..<slash] {
     case "ReplicaSet" where suffix == labels["pod-template-hash"]: return "Deployment\(stem)"
-    case "Job" where Int64(suffix).map(isRecent(minute:)) == true: return "CronJob\(stem)"
+    case "Job" where Int64(suffix).map(isWithinYearOfDeletion(minute:)) == true:
+      return "CronJob\(stem)"
     default: return owner
     }
   }
@@ -120,7 +121,7 @@ public struct DeletedPod: Equatable, Sendable {
   /// Whether a time in minutes since 1970 is within a year of the pod's deletion. This
   /// distinguishes a CronJob's suffix from a date such as 20260131, which as minutes is many years
   /// in the past.
-  private func isRecent(minute: Int64) -> Bool {
+  private func isWithinYearOfDeletion(minute: Int64) -> Bool {
     let (last, year) = (deletedAt.milliseconds / 60_000, Int64(366 * 24 * 60))
     return (last - year...last + year).contains(minute)
   }

@@ -27,7 +27,7 @@ public enum Keelson {
       return 1
     }
 
-    ProcessProblems.createFile()
+    ProcessProblemsFile.createFile()
     if let code = Help.run(ifRequestedBy: arguments) { return code }
     guard let sidecar = components.first(where: { $0.name == arguments.first }) else {
       return commands.run(arguments)

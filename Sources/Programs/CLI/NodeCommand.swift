@@ -56,7 +56,7 @@ extension Command {
 
   /// Waits for the active shutdown request, so that concurrent callers both see it complete.
   private static func waitForShutdown(
-    _ files: ShutdownFiles, within timeMax: Duration, on loop: EventLoop
+    _ files: NodeShutdownFiles, within timeMax: Duration, on loop: EventLoop
   ) async throws {
     let responseTimeout = Duration.seconds(15)
     let stages: [(goal: [NodeShutdownRequest.Progress], limit: Duration, failure: String)] = [
@@ -82,19 +82,19 @@ extension Command {
 }
 
 extension FlagValues {
-  fileprivate func shutdownFiles() throws(InvalidFlagError) -> ShutdownFiles {
+  fileprivate func shutdownFiles() throws(InvalidFlagError) -> NodeShutdownFiles {
     let directory = NodeDirectory(text("dir"))
     guard isGiven("dir"), directory.isUsed else {
       let example = ClusterDirectory.defaultPath + "/nodes/n1"
       throw InvalidFlagError(
         "--dir must be set to the data directory of a node agent, such as \(example)")
     }
-    return ShutdownFiles(directory)
+    return NodeShutdownFiles(directory)
   }
 
   fileprivate func graceSeconds(_ name: String) throws(InvalidFlagError) -> Int {
     let seconds = Int(duration(name).components.seconds)
-    guard (0...DisruptionSettings.graceSecondsLimit).contains(seconds) else {
+    guard (0...EvictionTerminationSettings.graceSecondsLimit).contains(seconds) else {
       throw InvalidFlagError("--\(name): expected a duration from 0s to 24h")
     }
     return seconds

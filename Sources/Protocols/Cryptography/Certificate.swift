@@ -33,7 +33,7 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   /// Generates a P-256 key. Its handshakes are cheaper than with RSA, and all clients support it.
   public static func generate() throws(CryptoError) -> PrivateKey {
-    guard let pointer = unsafe copenssl_make_p256_key() else { throw .popOpenSSL() }
+    guard let pointer = unsafe copenssl_make_p256_key() else { throw .popFromOpenSSLErrorQueue() }
     return unsafe PrivateKey(owning: pointer)
   }
 
@@ -53,7 +53,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
     guard unsafe PEM_write_bio_PKCS8PrivateKey(memory.pointer, pointer, nil, nil, 0, nil, nil) == 1
-    else { throw .popOpenSSL() }
+    else { throw .popFromOpenSSLErrorQueue() }
     return memory.contents
   }
 }
@@ -97,7 +97,9 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
-    guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else { throw .popOpenSSL() }
+    guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else {
+      throw .popFromOpenSSLErrorQueue()
+    }
     return memory.contents
   }
 
@@ -158,7 +160,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   let pointer: OpaquePointer
 
   init() throws(CryptoError) {
-    guard let pointer = unsafe BIO_new(BIO_s_mem()) else { throw .popOpenSSL() }
+    guard let pointer = unsafe BIO_new(BIO_s_mem()) else { throw .popFromOpenSSLErrorQueue() }
     unsafe self.pointer = pointer
   }
 
@@ -168,7 +170,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     let written = unsafe bytes.withUnsafeBytes {
       unsafe BIO_write(pointer, $0.baseAddress, Int32(clamping: $0.count))
     }
-    guard written == bytes.count else { throw .popOpenSSL() }
+    guard written == bytes.count else { throw .popFromOpenSSLErrorQueue() }
   }
 
   deinit {

@@ -40,7 +40,7 @@ extension CertificateAuthority {
   public func issue(_ options: IssueOptions, forKeyOf request: Bytes) throws(CryptoError)
     -> Certificate
   {
-    guard let pointer = unsafe X509_new() else { throw .popOpenSSL() }
+    guard let pointer = unsafe X509_new() else { throw .popFromOpenSSLErrorQueue() }
     let leaf = unsafe Certificate(owning: pointer)
     try Self.setKey(of: leaf, from: request)
     let (start, end) = (
@@ -49,7 +49,7 @@ extension CertificateAuthority {
     guard start < end else { throw .invalidProfile(reason: "the signer's certificate has expired") }
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe copenssl_set_validity(pointer, start.milliseconds / 1000, end.milliseconds / 1000) == 1
-    else { throw .popOpenSSL() }
+    else { throw .popFromOpenSSLErrorQueue() }
     for (type, text) in options.subject {
       // An explicit string type is exempt from the 64-character limit, which node names can exceed.
       let added = unsafe X509_NAME_add_entry_by_txt(
@@ -75,7 +75,7 @@ extension CertificateAuthority {
       throw .invalidProfile(
         reason: "the certificate request has an invalid signature: \(popOpenSSLError())")
     }
-    guard unsafe X509_set_pubkey(leaf.pointer, key) == 1 else { throw .popOpenSSL() }
+    guard unsafe X509_set_pubkey(leaf.pointer, key) == 1 else { throw .popFromOpenSSLErrorQueue() }
   }
 }
 

@@ -109,16 +109,18 @@ public struct CertificateAuthority: Sendable {
   ) throws(CryptoError) -> Certificate {
     // Safety: the certificate owns the pointer that OpenSSL returned, and every call below borrows
     // it.
-    guard let pointer = unsafe X509_new() else { throw .popOpenSSL() }
+    guard let pointer = unsafe X509_new() else { throw .popFromOpenSSLErrorQueue() }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe X509_set_pubkey(pointer, key) == 1,
       unsafe copenssl_set_validity(
         pointer, profile.notBefore.milliseconds / 1000, profile.notAfter.milliseconds / 1000) == 1
-    else { throw .popOpenSSL() }
+    else { throw .popFromOpenSSLErrorQueue() }
     try setSerialNumber(certificate)
-    guard let subject = unsafe X509_get_subject_name(pointer) else { throw .popOpenSSL() }
+    guard let subject = unsafe X509_get_subject_name(pointer) else {
+      throw .popFromOpenSSLErrorQueue()
+    }
     for organization in profile.organizations {
       try unsafe addNameEntry(subject, "O", organization)
     }
@@ -128,12 +130,12 @@ public struct CertificateAuthority: Sendable {
 
   /// Sets a positive, random 127-bit serial number (RFC 5280 section 4.1.2.2).
   static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
-    guard let number = unsafe BN_new() else { throw .popOpenSSL() }
+    guard let number = unsafe BN_new() else { throw .popFromOpenSSLErrorQueue() }
     defer { unsafe BN_free(number) }
     // The top bit is set, so that the number is never zero.
     guard unsafe BN_rand(number, 127, 0, 0) == 1,
       unsafe BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate.pointer)) != nil
-    else { throw .popOpenSSL() }
+    else { throw .popFromOpenSSLErrorQueue() }
   }
 
   private static func addNameEntry(
@@ -151,7 +153,7 @@ public struct CertificateAuthority: Sendable {
 
   static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
     guard unsafe X509_set_issuer_name(leaf.pointer, X509_get_subject_name(issuer.pointer)) == 1
-    else { throw .popOpenSSL() }
+    else { throw .popFromOpenSSLErrorQueue() }
   }
 
   static func addExtension(
@@ -163,7 +165,9 @@ public struct CertificateAuthority: Sendable {
   }
 
   static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
-    guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else { throw .popOpenSSL() }
+    guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else {
+      throw .popFromOpenSSLErrorQueue()
+    }
   }
 }
 

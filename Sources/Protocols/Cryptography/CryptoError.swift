@@ -51,7 +51,7 @@ func popOpenSSLError() -> String {
 
 extension CryptoError: CustomStringConvertible {
   /// Returns a `.library` error with the reason from OpenSSL's error queue, and clears the queue.
-  static func popOpenSSL() -> CryptoError { .library(reason: popOpenSSLError()) }
+  static func popFromOpenSSLErrorQueue() -> CryptoError { .library(reason: popOpenSSLError()) }
 
   public static func encryptedKeyReason(_ path: String) -> String {
     "the key is encrypted, which is not supported; decrypt it with: openssl pkey -in "

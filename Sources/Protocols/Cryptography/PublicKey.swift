@@ -52,7 +52,7 @@ internal import COpenSSL
       var start = buffer.baseAddress
       return unsafe d2i_PUBKEY(nil, &start, buffer.count)
     }
-    guard let pointer = unsafe pointer else { throw .popOpenSSL() }
+    guard let pointer = unsafe pointer else { throw .popFromOpenSSLErrorQueue() }
     unsafe self.init(owning: pointer)
   }
 
@@ -63,7 +63,9 @@ internal import COpenSSL
 
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
-    guard unsafe PEM_write_bio_PUBKEY(memory.pointer, pointer) == 1 else { throw .popOpenSSL() }
+    guard unsafe PEM_write_bio_PUBKEY(memory.pointer, pointer) == 1 else {
+      throw .popFromOpenSSLErrorQueue()
+    }
     return memory.contents
   }
 
@@ -72,7 +74,7 @@ internal import COpenSSL
   private static func subjectPublicKeyInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
     var start: UnsafeMutablePointer<UInt8>?
     let count = unsafe i2d_PUBKEY(pointer, &start)
-    guard count > 0, let start = unsafe start else { throw .popOpenSSL() }
+    guard count > 0, let start = unsafe start else { throw .popFromOpenSSLErrorQueue() }
     defer { unsafe copenssl_free(start) }
     // Safety: OpenSSL returns the number of bytes that it allocated; they are copied immediately.
     return unsafe Bytes(Array(UnsafeBufferPointer(start: start, count: Int(count))))

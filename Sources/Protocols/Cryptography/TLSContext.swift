@@ -57,7 +57,7 @@ public struct TLSSettings: Hashable, Sendable {
   /// Whether the validity period of the peer's certificate is ignored. Used on the port that serves
   /// certificate renewal.
   public var ignoresDates = false
-  /// Whether a server ignores the `DenyList` of `trustedFile`, because it checks clients itself.
+  /// Whether a server ignores the `CertificateDenyList` of `trustedFile`, because it checks clients itself.
   public var ignoresDenyList = false
   public var policy = TLSPolicy()
 
@@ -104,18 +104,18 @@ public final class TLSContext: Sendable {
   public let settings: TLSSettings
   private let loaded: Mutex<LoadedContext>
   /// The deny list as last read. The list is nil if the file is invalid.
-  private let denied = Mutex<(stamp: FileStamp?, list: DenyList?, version: Int)>(
-    (nil, DenyList(), 0))
+  private let denied = Mutex<(stamp: FileVersion?, list: CertificateDenyList?, version: Int)>(
+    (nil, CertificateDenyList(), 0))
 
   private struct LoadedContext: Sendable {
-    var context: ContextHandle
+    var context: OpenSSLContextHandle
     /// The file metadata at the last load attempt.
-    var stamps: [FileStamp?]
+    var stamps: [FileVersion?]
     var reloadFailure: CryptoError?
     var reloadCount = 0
   }
 
-  private struct FileStamp: Hashable, Sendable {
+  private struct FileVersion: Hashable, Sendable {
     let device: UInt64
     let inode: UInt64
     let size: UInt64
@@ -137,18 +137,18 @@ public final class TLSContext: Sendable {
   /// and the pending certificate second, so a new key matches either the current or the pending
   /// certificate.
   private static func load(_ settings: TLSSettings) throws(CryptoError) -> LoadedContext {
-    let before = stamps(of: settings)
-    do { return LoadedContext(context: try ContextHandle(settings), stamps: before) } catch {
+    let before = fileVersions(of: settings)
+    do { return LoadedContext(context: try OpenSSLContextHandle(settings), stamps: before) } catch {
       if case .keyMismatch = error, let pending = settings.credentials?.pending {
         var renewed = settings
         renewed.credentials = pending
-        if let context = try? ContextHandle(renewed) {
+        if let context = try? OpenSSLContextHandle(renewed) {
           return LoadedContext(context: context, stamps: before)
         }
       }
-      let after = stamps(of: settings)
+      let after = fileVersions(of: settings)
       guard after != before else { throw error }
-      return LoadedContext(context: try ContextHandle(settings), stamps: after)
+      return LoadedContext(context: try OpenSSLContextHandle(settings), stamps: after)
     }
   }
 
@@ -168,28 +168,28 @@ public final class TLSContext: Sendable {
 
   /// Returns a server's deny list and a number that changes with it, or nil if there is no such
   /// file. `list` is nil if the file is invalid; the server must then reject all certificates.
-  public func denyList() -> (list: DenyList?, version: Int)? {
+  public func denyList() -> (list: CertificateDenyList?, version: Int)? {
     guard settings.role == .server, !settings.ignoresDenyList,
-      let path = settings.trustedFile.map(DenyList.path(forTrustedFile:)),
-      let stamp = Self.stamp(of: path)
+      let path = settings.trustedFile.map(CertificateDenyList.path(forTrustedFile:)),
+      let stamp = Self.fileVersion(of: path)
     else { return nil }
     return denied.withLock { denied in
       // An invalid list is read again, because the failure may have been temporary, such as a lack
       // of file descriptors.
       if denied.stamp != stamp || denied.list == nil {
-        denied = (stamp, DenyList(file: path), denied.version + 1)
+        denied = (stamp, CertificateDenyList(file: path), denied.version + 1)
       }
       return (denied.list, denied.version)
     }
   }
 
-  private func currentContext() -> ContextHandle {
-    let stamps = TLSContext.stamps(of: settings)
+  private func currentContext() -> OpenSSLContextHandle {
+    let stamps = TLSContext.fileVersions(of: settings)
     return loaded.withLock { loaded in
       guard loaded.stamps != stamps else { return loaded.context }
       loaded.stamps = stamps
       do throws(CryptoError) {
-        loaded.context = try ContextHandle(settings)
+        loaded.context = try OpenSSLContextHandle(settings)
         loaded.reloadFailure = nil
         loaded.reloadCount += 1
       } catch {
@@ -199,24 +199,24 @@ public final class TLSContext: Sendable {
     }
   }
 
-  private static func stamps(of settings: TLSSettings) -> [FileStamp?] {
+  private static func fileVersions(of settings: TLSSettings) -> [FileVersion?] {
     [
       settings.credentials?.certificateFile, settings.credentials?.privateKeyFile,
       settings.trustedFile,
-    ].map { $0.flatMap(stamp(of:)) }
+    ].map { $0.flatMap(fileVersion(of:)) }
   }
 
-  private static func stamp(of path: String) -> FileStamp? {
+  private static func fileVersion(of path: String) -> FileVersion? {
     var stamp = copenssl_stamp()
     guard unsafe copenssl_file_stamp(path, &stamp) == 1 else { return nil }
-    return FileStamp(
+    return FileVersion(
       device: stamp.device, inode: stamp.inode, size: stamp.size,
       modifiedNanoseconds: stamp.modified_nanoseconds)
   }
 }
 
 /// Owns an OpenSSL SSL_CTX and the memory that it references.
-@safe final class ContextHandle: @unchecked Sendable {
+@safe final class OpenSSLContextHandle: @unchecked Sendable {
   // Safety: set up in init only and shared read-only afterwards, which OpenSSL allows; freed in
   // deinit, when no session refers to it any more.
   let pointer: OpaquePointer
@@ -228,10 +228,10 @@ public final class TLSContext: Sendable {
       case .client: unsafe TLS_client_method()
       case .server: unsafe TLS_server_method()
       }
-    guard let pointer = unsafe SSL_CTX_new(method) else { throw .popOpenSSL() }
+    guard let pointer = unsafe SSL_CTX_new(method) else { throw .popFromOpenSSLErrorQueue() }
     unsafe self.pointer = pointer
     unsafe protocols =
-      settings.role == .server ? ContextHandle.allocateProtocolList(settings.protocols) : nil
+      settings.role == .server ? OpenSSLContextHandle.allocateProtocolList(settings.protocols) : nil
     unsafe copenssl_require_tls12(pointer)
     try unsafe settings.policy.configure(context: pointer)
     unsafe copenssl_set_usual_options(pointer)
@@ -317,13 +317,13 @@ public final class TLSContext: Sendable {
       } else {
         unsafe SSL_CTX_set_default_verify_paths(pointer)
       }
-    guard status == 1 else { throw .popOpenSSL() }
+    guard status == 1 else { throw .popFromOpenSSLErrorQueue() }
   }
 
   private func trust(pem: Bytes) throws(CryptoError) {
     for caCertificate in try Certificate.parseAll(inPEM: pem) {
       guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), caCertificate.pointer) == 1
-      else { throw .popOpenSSL() }
+      else { throw .popFromOpenSSLErrorQueue() }
     }
   }
 

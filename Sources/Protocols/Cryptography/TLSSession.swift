@@ -14,7 +14,7 @@ internal import COpenSSL
   private let incoming: OpaquePointer
   /// Ciphertext for the peer, owned by `ssl`.
   private let outgoing: OpaquePointer
-  private let context: ContextHandle
+  private let context: OpenSSLContextHandle
   private let verifiesPeer: Bool
   private let isServer: Bool
   private let policy: TLSPolicy
@@ -39,8 +39,10 @@ internal import COpenSSL
     static let retainedBytes = 8 << 10
   }
 
-  init(_ context: ContextHandle, _ settings: TLSSettings, serverName: String?) throws(CryptoError) {
-    guard let ssl = unsafe SSL_new(context.pointer) else { throw .popOpenSSL() }
+  init(_ context: OpenSSLContextHandle, _ settings: TLSSettings, serverName: String?)
+    throws(CryptoError)
+  {
+    guard let ssl = unsafe SSL_new(context.pointer) else { throw .popFromOpenSSLErrorQueue() }
     guard let incoming = unsafe BIO_new(BIO_s_mem()), let outgoing = unsafe BIO_new(BIO_s_mem())
     else { preconditionFailure("out of memory for a TLS session") }
     unsafe SSL_set_bio(ssl, incoming, outgoing)
@@ -67,7 +69,7 @@ internal import COpenSSL
     let list = TLSSession.protocolList(settings.protocols)
     // Returns 0 on success, unlike related OpenSSL functions.
     if !list.isEmpty, unsafe SSL_set_alpn_protos(ssl, list, UInt32(list.count)) != 0 {
-      throw .popOpenSSL()
+      throw .popFromOpenSSLErrorQueue()
     }
     guard let serverName else { return }
     guard !serverName.isEmpty, !serverName.utf8.contains(0) else {

@@ -109,7 +109,9 @@ private enum ES256 {
   static func publicPointCoordinates(of key: PublicKey) throws(CryptoError) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: OpenSSL writes 64 bytes during the call.
-    guard unsafe copenssl_p256_point(key.pointer, &output) == 1 else { throw .popOpenSSL() }
+    guard unsafe copenssl_p256_point(key.pointer, &output) == 1 else {
+      throw .popFromOpenSSLErrorQueue()
+    }
     return Bytes(output)
   }
 
@@ -119,7 +121,7 @@ private enum ES256 {
     let signed = unsafe bytes.withUnsafeBytes { input in
       unsafe copenssl_sign_es256(key.pointer, input.baseAddress, input.count, &output)
     }
-    guard signed == 1 else { throw .popOpenSSL() }
+    guard signed == 1 else { throw .popFromOpenSSLErrorQueue() }
     return Bytes(output)
   }
 

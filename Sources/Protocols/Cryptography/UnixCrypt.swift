@@ -32,7 +32,7 @@ public enum UnixCrypt {
   }
 
   private static func md5Crypt(_ password: Bytes, salt: Bytes, prefix: Bytes) -> [UInt8] {
-    let filler = cycled(digest([password, salt, password], .md5), count: password.count)
+    let filler = repeatedToLength(digest([password, salt, password], .md5), count: password.count)
     let bits = lengthBits(of: password).map { $0 ? Bytes([0]) : password.prefix(1) }
     let start = digest([password, prefix, salt, filler] + bits, .md5)
     return encode(
@@ -45,12 +45,12 @@ public enum UnixCrypt {
     _ algorithm: DigestAlgorithm, _ password: Bytes, _ salt: Bytes, _ rounds: Int
   ) -> [UInt8] {
     func digestOfRepeated(_ text: Bytes, times: Int) -> Bytes {
-      cycled(digest(Array(repeating: text, count: times), algorithm), count: text.count)
+      repeatedToLength(digest(Array(repeating: text, count: times), algorithm), count: text.count)
     }
     let alternate = digest([password, salt, password], algorithm)
     let bits = lengthBits(of: password).map { $0 ? alternate : password }
     let start = digest(
-      [password, salt, cycled(alternate, count: password.count)] + bits, algorithm)
+      [password, salt, repeatedToLength(alternate, count: password.count)] + bits, algorithm)
     let result = applyHashRounds(
       start, algorithm, digestOfRepeated(password, times: password.count),
       digestOfRepeated(salt, times: 16 + Int(start[0])), rounds: rounds)
@@ -77,7 +77,7 @@ public enum UnixCrypt {
     Digest.hash(Bytes(joining: parts), algorithm)
   }
 
-  private static func cycled(_ bytes: Bytes, count: Int) -> Bytes {
+  private static func repeatedToLength(_ bytes: Bytes, count: Int) -> Bytes {
     Bytes((0..<count).map { bytes[$0 % bytes.count] })
   }
 

@@ -17,7 +17,7 @@ extension JSONValue {
     var rest = text.take().array[...]
     while let position = rest.firstIndex(where: { Self.mayNeedGoEscape($0) }) {
       escaped.write(Array(rest[..<position]))
-      let (escape, length) = Self.goEscape(rest[position...])
+      let (escape, length) = Self.goEscapeSequence(rest[position...])
       escaped.write(escape)
       rest = rest[(position + length)...]
     }
@@ -46,7 +46,7 @@ extension JSONValue {
 
   /// Returns the output for the character at the start of `bytes`, and that character's length in
   /// bytes.
-  private static func goEscape(_ bytes: ArraySlice<UInt8>) -> (String, length: Int) {
+  private static func goEscapeSequence(_ bytes: ArraySlice<UInt8>) -> (String, length: Int) {
     switch bytes.first {
     case UInt8(ascii: "<"): ("\\u003c", 1)
     case UInt8(ascii: ">"): ("\\u003e", 1)

@@ -6,8 +6,10 @@ enum GoNumber {
   /// Formats a float64 as encoding/json does: without an exponent from 1e-6 up to 1e21 (encode.go
   /// floatEncoder).
   static func jsonText(_ number: Double) -> String {
-    if number == 0 || (1e-6..<1e21).contains(number.magnitude) { return GoFloat.fixed(number) }
-    return GoFloat.scientific(number).replacing(bytes: "e-0", with: "e-")
+    if number == 0 || (1e-6..<1e21).contains(number.magnitude) {
+      return GoFloat.formatFixed(number)
+    }
+    return GoFloat.formatScientific(number).replacing(bytes: "e-0", with: "e-")
   }
 
   /// Formats a number as `%g` of a float32, as kubectl's YAML parser does for numeric keys.
@@ -15,7 +17,7 @@ enum GoNumber {
     let narrow = Float(number)
     guard narrow.isFinite else { return narrow > 0 ? ".inf" : narrow < 0 ? "-.inf" : ".nan" }
     // Parsing the description keeps the shortest digits of the float32, unlike a conversion.
-    return GoFloat.general(Double(narrow.description) ?? 0)
+    return GoFloat.formatGeneral(Double(narrow.description) ?? 0)
   }
 }
 

@@ -159,7 +159,7 @@ private struct MemberOffsetScanner {
   private mutating func scanString() -> Bool {
     position += 1
     while true {
-      position = text.plainTextEnd(from: position)
+      position = text.endOfUnescapedASCII(from: position)
       guard position < text.count else { return false }
       switch text[position] {
       case UInt8(ascii: "\""):

@@ -18,7 +18,7 @@ public struct JSONObject: Sendable {
     }
 
     public func hash(into hasher: inout Hasher) {
-      hasher.combine(ExactString(name))
+      hasher.combine(ByteComparedString(name))
       hasher.combine(value)
     }
   }
@@ -104,7 +104,7 @@ public struct JSONObject: Sendable {
     guard detail != nil, let position = indexOfMember(of: name) else { return self[name] = nil }
     let last = storedMembers.removeLast()
     if position < storedMembers.count { storedMembers[position] = last }
-    editPositions { positions in
+    editPositionIndex { positions in
       positions[Bytes(last.name)] = position
       positions[Bytes(name)] = nil
     }
@@ -118,7 +118,7 @@ public struct JSONObject: Sendable {
     let position = storedMembers.count
     storedMembers.append(member)
     if detail != nil {
-      editPositions { $0[Bytes(member.name)] = position }
+      editPositionIndex { $0[Bytes(member.name)] = position }
     } else if storedMembers.count > Self.linearSearchMax {
       buildPositionIndex()
     }
@@ -126,14 +126,14 @@ public struct JSONObject: Sendable {
 
   private mutating func remove(at position: Int) {
     let name = storedMembers.remove(at: position).name
-    editPositions { positions in
+    editPositionIndex { positions in
       positions[Bytes(name)] = nil
       positions = positions.mapValues { $0 > position ? $0 - 1 : $0 }
     }
   }
 
   /// Modifies the position index in place, if the object has one.
-  private mutating func editPositions(_ edit: (inout [Bytes: Int]) -> Void) {
+  private mutating func editPositionIndex(_ edit: (inout [Bytes: Int]) -> Void) {
     guard case .positions(var positions) = detail else { return }
     detail = nil
     edit(&positions)

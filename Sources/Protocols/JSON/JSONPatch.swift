@@ -172,7 +172,7 @@ extension JSONValue {
   }
 
   fileprivate mutating func applyEdit(
-    _ edit: Edit, at pointer: JSONPointer, _ budget: inout PatchBudget
+    _ edit: PatchEdit, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     guard pointer.tokens.isEmpty else {
       return try applyNestedEdit(edit, pointer, depth: 0, &budget)
@@ -185,7 +185,7 @@ extension JSONValue {
 
   /// Removes each nested value before editing it, to avoid copy-on-write.
   private mutating func applyNestedEdit(
-    _ edit: Edit, _ pointer: JSONPointer, depth: Int, _ budget: inout PatchBudget
+    _ edit: PatchEdit, _ pointer: JSONPointer, depth: Int, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     let token = pointer.tokens[depth]
     let isLast = depth == pointer.tokens.count - 1
@@ -221,7 +221,7 @@ extension JSONValue {
 }
 
 /// The change that an operation makes at one location.
-private enum Edit {
+private enum PatchEdit {
   case add(JSONValue)
   case remove
   case replace(JSONValue)
@@ -229,7 +229,7 @@ private enum Edit {
 
 extension JSONObject {
   fileprivate mutating func applyEdit(
-    _ edit: Edit, member: String, at pointer: JSONPointer, _ budget: inout PatchBudget
+    _ edit: PatchEdit, member: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     switch edit {
     case .add(let value), .replace(let value): self[member] = value
@@ -242,7 +242,7 @@ extension JSONObject {
 
 extension [JSONValue] {
   fileprivate mutating func applyEdit(
-    _ edit: Edit, position token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
+    _ edit: PatchEdit, position token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     if case .add(let value) = edit {
       let position = token == "-" ? count : JSONPointer.arrayIndex(token, count: count + 1)

@@ -75,7 +75,7 @@ extension JSONValue: Hashable {
       hasher.combine(number)
     case .string(let text):
       hasher.combine(4)
-      hasher.combine(ExactString(text))
+      hasher.combine(ByteComparedString(text))
     case .array(let elements):
       hasher.combine(5)
       hasher.combine(elements)

@@ -9,7 +9,7 @@ final class LazyJSONObject: Sendable {
   /// Whether the compact style writes the object exactly as `text`.
   let isCompact: Bool
   /// The IDs of the validations that this object has passed; see `JSONObject.hasPassed`.
-  let passedChecks = RecentNumbers()
+  let passedChecks = RecentlyInsertedNumbers()
   /// The cached result of `JSONObject.strings`.
   let strings = LazyValue<[String: String]>()
   private let parsed = LazyValue<JSONObject>()
@@ -61,13 +61,13 @@ extension JSONObject {
     return self[name] != nil
   }
 
-  /// Returns true if `recordPassing` was called with this number for an object with the same text.
+  /// Returns true if `recordPassed` was called with this number for an object with the same text.
   /// The number must identify a check that depends on nothing but the object.
   public func hasPassed(check number: UInt16) -> Bool {
     encoded?.passedChecks.contains(number) ?? false
   }
 
-  public func recordPassing(check number: UInt16) { encoded?.passedChecks.insert(number) }
+  public func recordPassed(check number: UInt16) { encoded?.passedChecks.insert(number) }
 }
 
 extension JSONValue {

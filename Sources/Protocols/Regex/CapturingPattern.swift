@@ -37,7 +37,7 @@ public struct CapturingPattern: Sendable {
   public var size: Int { program.instructions.count }
 
   /// Fills the template from the first match in `text`. Returns nil if nothing matches.
-  public func expand(_ template: String, in text: String) -> String? {
+  public func expandTemplateForFirstMatch(_ template: String, in text: String) -> String? {
     let bytes = Bytes(text)
     var search = RegexSearch<CaptureOffsets>(program, in: bytes)
     return search.find(from: 0, acceptsAnyMatch: false).map {

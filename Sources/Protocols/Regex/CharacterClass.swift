@@ -3,7 +3,7 @@ final class CharacterClass: Sendable {
   typealias Ranges = [ClosedRange<UInt32>]
 
   /// One item between the brackets.
-  struct Part: Sendable {
+  struct BracketItem: Sendable {
     var ranges: Ranges = []
     /// A general category such as `Lu`, or a single letter for all categories that start with it.
     var category: String?
@@ -20,13 +20,13 @@ final class CharacterClass: Sendable {
     }
   }
 
-  private let parts: [Part]
+  private let parts: [BracketItem]
   private let isNegated: Bool
   private let ignoresCase: Bool
   /// A bitmap of the ASCII members: bit n is set if the class contains scalar n.
   private let ascii: UInt128
 
-  init(_ parts: [Part], isNegated: Bool = false, ignoresCase: Bool = false) {
+  init(_ parts: [BracketItem], isNegated: Bool = false, ignoresCase: Bool = false) {
     (self.parts, self.isNegated, self.ignoresCase) = (parts, isNegated, ignoresCase)
     var bits: UInt128 = 0
     if ignoresCase || parts.contains(where: { $0.category != nil }) {
@@ -50,7 +50,9 @@ final class CharacterClass: Sendable {
       ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, parts, ignoresCase) != isNegated
   }
 
-  private static func contains(_ scalar: UInt32, _ parts: [Part], _ ignoresCase: Bool) -> Bool {
+  private static func contains(_ scalar: UInt32, _ parts: [BracketItem], _ ignoresCase: Bool)
+    -> Bool
+  {
     let variants = ignoresCase ? CaseFolding.variants(of: scalar) : [scalar]
     return parts.contains { $0.contains(anyOf: variants) }
   }

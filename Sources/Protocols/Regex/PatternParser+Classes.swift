@@ -23,7 +23,7 @@ extension PatternParser {
     let start = position
     position += 1
     let isNegated = consume("^")
-    var parts: [CharacterClass.Part] = []
+    var parts: [CharacterClass.BracketItem] = []
     // A closing bracket in the first position is a literal.
     while parts.isEmpty || !consume("]") {
       guard next != nil else { throw makeError(.missingBracket, from: start) }
@@ -51,7 +51,7 @@ extension PatternParser {
   }
 
   /// Reads `[:alpha:]` or `[:^alpha:]`.
-  private mutating func parsePOSIXClass() throws(PatternError) -> CharacterClass.Part? {
+  private mutating func parsePOSIXClass() throws(PatternError) -> CharacterClass.BracketItem? {
     let start = position
     guard consume("[:"),
       let end = (position..<scalars.count).dropLast().first(where: {
@@ -69,7 +69,7 @@ extension PatternParser {
   }
 
   /// Parses a class such as `\d`, `\pL`, `\p{Lu}` or `\p{Greek}`.
-  private mutating func parseNamedClass() throws(PatternError) -> CharacterClass.Part? {
+  private mutating func parseNamedClass() throws(PatternError) -> CharacterClass.BracketItem? {
     let start = position
     guard consume("\\"), let letter = consume(), "dswpDSWP".unicodeScalars.contains(letter) else {
       position = start

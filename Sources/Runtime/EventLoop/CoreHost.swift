@@ -48,7 +48,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     events.append(event)
     guard !isStepScheduled else { return }
     isStepScheduled = true
-    loop.atIterationEnd { [self] in stepCore() }
+    loop.atIterationEnd { [self] in processQueuedEvents() }
   }
 
   /// Schedules a tick at `due`, unless an earlier tick is already scheduled.
@@ -75,7 +75,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     timer = nil
   }
 
-  @inlinable func stepCore() {
+  @inlinable func processQueuedEvents() {
     isStepScheduled = false
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")

@@ -12,11 +12,11 @@ public final class DiskThread: Disk, @unchecked Sendable {
   private let queue = Mutex(Queue())
   private let available: EventDescriptor
   private let writeNanoseconds = Atomic<Int64>(0)
-  private let completion: LoopBound<(DiskToken, DiskError?) -> Void>
+  private let completion: LoopBound<(DiskRequestID, DiskError?) -> Void>
 
   private struct Submission: Sendable {
     let operations: [DiskOperation]
-    let token: DiskToken
+    let token: DiskRequestID
   }
 
   private struct Queue: Sendable {
@@ -28,7 +28,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   /// per submission and in order; a nil error means that every operation succeeded.
   public init(
     root: String, loop: EventLoop,
-    completion: @escaping (DiskToken, DiskError?) -> Void
+    completion: @escaping (DiskRequestID, DiskError?) -> Void
   ) throws(Errno) {
     self.loop = loop
     self.completion = LoopBound(completion, on: loop)
@@ -43,7 +43,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     available.signal()
   }
 
-  public func submit(_ operations: [DiskOperation], token: DiskToken) {
+  public func submit(_ operations: [DiskOperation], token: DiskRequestID) {
     let submission = Submission(operations: operations, token: token)
     let mustWake = queue.withLock { queue in
       precondition(!queue.isClosed, "submitted to a closed disk")

@@ -74,7 +74,7 @@ struct TimerQueue {
     }
   }
 
-  mutating func popDue(_ now: Instant) -> ClosureBox? {
+  mutating func popDueCallback(_ now: Instant) -> ClosureBox? {
     guard let deadline = nextDeadline, deadline <= now, let entry = heap.popFirst() else {
       return nil
     }

@@ -34,8 +34,8 @@ struct ClosureBox {
   private var ready: [(data: UInt64, readiness: Epoll.Readiness)] = []
 
   var timers = TimerQueue()
-  private var localWork: [Work] = []
-  private var runningWork: [Work] = []
+  private var localWork: [WorkItem] = []
+  private var runningWork: [WorkItem] = []
   private var iterationEndHooks: [ClosureBox] = []
   private var iterationEndWork: [ClosureBox] = []
   private var isStopping = false
@@ -47,14 +47,14 @@ struct ClosureBox {
   /// A shared buffer that connections read into before copying out the received bytes.
   let readBuffer: UnsafeMutableRawBufferPointer
 
-  enum Work {
+  enum WorkItem {
     case closure(() -> Void)
     case job(UnownedJob)
   }
 
   private struct CrossThreadQueue: Sendable {
     // Safety: a closure enters as `sending` or `@Sendable` and leaves on the loop's thread, once.
-    nonisolated(unsafe) var work: [Work] = []
+    nonisolated(unsafe) var work: [WorkItem] = []
     var isWoken = false
   }
 
@@ -106,7 +106,7 @@ struct ClosureBox {
     localWork.append(.closure(work))
   }
 
-  func enqueue(_ work: sending Work) {
+  func enqueue(_ work: sending WorkItem) {
     if isOnLoop {
       localWork.append(work)
       return
@@ -160,7 +160,7 @@ struct ClosureBox {
     }
     now = Machine.now()
     for event in ready { dispatchReadiness(event.data, event.readiness) }
-    while let timer = timers.popDue(now) { timer.run() }
+    while let timer = timers.popDueCallback(now) { timer.run() }
     runSubmittedWork()
     // Hooks may add end-of-iteration work, such as flushing a connection.
     for hook in iterationEndHooks { hook.run() }
@@ -217,7 +217,7 @@ struct ClosureBox {
 
   private func drainCrossThreadQueue() {
     // Safety: the drained work now belongs to this thread alone.
-    nonisolated(unsafe) var drained: [Work] = []
+    nonisolated(unsafe) var drained: [WorkItem] = []
     mailbox.withLock { box in
       unsafe swap(&drained, &box.work)
       box.isWoken = false

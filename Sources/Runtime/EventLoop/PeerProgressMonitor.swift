@@ -6,8 +6,8 @@ internal import Linux
 /// Any acknowledged byte counts as progress, because the kernel buffers megabytes for a slow reader
 /// and then accepts no writes for many seconds.
 public struct PeerProgressMonitor: Hashable, Sendable {
-  /// The send progress of a connection, as returned by `TCPConnection.sendProgress`.
-  public struct Progress: Hashable, Sendable {
+  /// The send progress of a connection, as returned by `TCPConnection.querySendProgress`.
+  public struct SendProgress: Hashable, Sendable {
     /// The total bytes that the peer's host has acknowledged.
     public let acknowledgedCount: UInt64
     /// The bytes that were sent but not acknowledged.
@@ -43,7 +43,7 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   public static let readTimeout = Duration.seconds(60)
 
   /// If `progress` is nil, previously acknowledged bytes count as progress at the first check.
-  public init(_ progress: Progress? = nil, at now: Instant) {
+  public init(_ progress: SendProgress? = nil, at now: Instant) {
     acknowledgedCount = progress?.acknowledgedCount ?? 0
     lastProgressAt = now
   }
@@ -51,7 +51,7 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   /// Returns false if the peer is stalled: it has made no progress since the last check, and its
   /// timeout has expired. `ackTimeout` is how long its host may leave bytes unacknowledged.
   public mutating func isPeerReading(
-    _ progress: Progress, at now: Instant, ackTimeout: Duration = PeerProgressMonitor.ackTimeout
+    _ progress: SendProgress, at now: Instant, ackTimeout: Duration = PeerProgressMonitor.ackTimeout
   ) -> Bool {
     if progress.acknowledgedCount > acknowledgedCount {
       acknowledgedCount = progress.acknowledgedCount

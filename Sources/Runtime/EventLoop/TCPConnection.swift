@@ -146,8 +146,8 @@ public final class TCPConnection: EventSource {
   public var unsentCount: Int { output.count }
 
   /// Queries the kernel for how much output the peer's host has acknowledged.
-  public func sendProgress() throws(Errno) -> PeerProgressMonitor.Progress {
-    PeerProgressMonitor.Progress(acceptedByKernel: sentCount, try socket.outputQueueSize())
+  public func querySendProgress() throws(Errno) -> PeerProgressMonitor.SendProgress {
+    PeerProgressMonitor.SendProgress(acceptedByKernel: sentCount, try socket.outputQueueSize())
   }
 
   public func localAddress() throws(Errno) -> SocketAddress { try socket.localAddress() }
@@ -368,7 +368,7 @@ public final class TCPConnection: EventSource {
   }
 
   private func shouldKeepLingering() -> Bool {
-    guard let progress = try? self.sendProgress() else { return false }
+    guard let progress = try? self.querySendProgress() else { return false }
     let now = loop.now
     let isDelivered = progress.inFlightCount == 0 && progress.unsentCount == 0
     guard case .lingering = state, isDelivered else {

@@ -82,7 +82,7 @@ public final class WorkerPool: @unchecked Sendable {
 
 extension EventLoop {
   /// Runs `work` on a worker and passes its result to `completion` on this loop.
-  public func offload<Value>(
+  public func runInBackground<Value>(
     to pool: WorkerPool, _ work: sending @escaping () -> sending Value,
     completion: @escaping (Value) -> Void
   ) {

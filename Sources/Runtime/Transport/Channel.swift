@@ -186,8 +186,8 @@ public class Channel {
   /// The bytes not yet accepted by the kernel.
   public var unsentCount: Int { plaintext.count + (connection?.unsentCount ?? 0) }
 
-  public var progress: PeerProgressMonitor.Progress? {
-    try? connection?.sendProgress()
+  public var progress: PeerProgressMonitor.SendProgress? {
+    try? connection?.querySendProgress()
   }
 
   public func setKeepAlive(idleSeconds: Int32, intervalSeconds: Int32, probes: Int32) throws(Errno)
@@ -328,7 +328,7 @@ public class Channel {
 
   private func transportOpened() {
     guard state == .connecting else { return }
-    guard session != nil else { return becomeOpen() }
+    guard session != nil else { return transitionToOpen() }
     state = .handshaking
     timer = loop.schedule(after: settings.handshakeTimeout) { [self] in
       timer = nil
@@ -345,7 +345,7 @@ public class Channel {
       return finishHandshakeStep(Channel.advanceHandshake(session))
     }
     isHandshakeRunning = true
-    loop.offload(to: workers) {
+    loop.runInBackground(to: workers) {
       Channel.advanceHandshake(session)
     } completion: { [self] outcome in
       isHandshakeRunning = false
@@ -365,7 +365,7 @@ public class Channel {
     case .failure(let error): fail(error)
     case .success(true):
       if let rejection = peerNameError ?? checkDenyList(after: nil) { return fail(rejection) }
-      becomeOpen()
+      transitionToOpen()
       for bytes in pendingCiphertext { session?.receive(bytes) }
       pendingCiphertext.removeAll()
       decryptAndDeliver()
@@ -400,7 +400,7 @@ public class Channel {
     return nil
   }
 
-  private func becomeOpen() {
+  private func transitionToOpen() {
     cancelTimer()
     state = .open
     didOpen()

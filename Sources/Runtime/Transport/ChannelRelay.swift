@@ -25,15 +25,17 @@ public final class ChannelRelay: ChannelDelegate {
     channel.deliverInputAfterReset()
   }
 
-  public func received(_ bytes: Bytes, on channel: Channel) { other(than: channel)?.send(bytes) }
+  public func received(_ bytes: Bytes, on channel: Channel) {
+    otherChannel(than: channel)?.send(bytes)
+  }
 
   public func peerClosed(_ channel: Channel) {
     channel.close()
-    other(than: channel)?.closeWhenDelivered(timeout: Self.deliveryTimeout)
+    otherChannel(than: channel)?.closeWhenDelivered(timeout: Self.deliveryTimeout)
   }
 
   public func congestionChanged(_ channel: Channel) {
-    let source = other(than: channel)
+    let source = otherChannel(than: channel)
     if channel.isCongested { source?.pauseReading() } else { source?.resumeReading() }
   }
 
@@ -43,5 +45,5 @@ public final class ChannelRelay: ChannelDelegate {
     other.closeWhenDelivered(timeout: Self.deliveryTimeout)
   }
 
-  private func other(than channel: Channel) -> Channel? { channels.first { $0 !== channel } }
+  private func otherChannel(than channel: Channel) -> Channel? { channels.first { $0 !== channel } }
 }

@@ -70,7 +70,7 @@ final class Dialer {
   }
 
   func cancel() {
-    finish(.failure(.cancelled))
+    completeDial(.failure(.cancelled))
   }
 
   private func resolveEndpoint() {
@@ -85,7 +85,7 @@ final class Dialer {
       return loop.submitLocally { [self] in handleResolvedAddresses(Dialer.lookUp(endpoint)) }
     }
     let target = endpoint
-    loop.offload(to: workers) {
+    loop.runInBackground(to: workers) {
       Dialer.lookUp(target)
     } completion: { [self] outcome in
       handleResolvedAddresses(outcome)
@@ -101,7 +101,7 @@ final class Dialer {
   private func handleResolvedAddresses(_ outcome: Result<[SocketAddress], ResolveError>) {
     guard !isDone else { return }
     switch outcome {
-    case .failure(let error): finish(.failure(.unresolved(error)))
+    case .failure(let error): completeDial(.failure(.unresolved(error)))
     case .success(let found):
       addresses = Dialer.interleavedByFamily(found).reversed()
       tryNextAddress()
@@ -125,12 +125,12 @@ final class Dialer {
     guard attempts.allSatisfy({ $0.channel?.isConnecting == true }) else { return }
     guard let address = addresses.popLast() else {
       let noAddressError = ResolveError.failed(host: endpoint.host, reason: "no IP address found")
-      if attempts.isEmpty { finish(.failure(firstError ?? .unresolved(noAddressError))) }
+      if attempts.isEmpty { completeDial(.failure(firstError ?? .unresolved(noAddressError))) }
       return
     }
     let attempt = DialAttempt { [self] outcome in
       switch outcome {
-      case .success(let channel): finish(.success(channel))
+      case .success(let channel): completeDial(.success(channel))
       case .failure(let reason): handleAttemptFailure(.closed(address, reason))
       }
     }
@@ -161,7 +161,7 @@ final class Dialer {
     tryNextAddress()
   }
 
-  private func finish(_ outcome: Result<Channel, DialError>) {
+  private func completeDial(_ outcome: Result<Channel, DialError>) {
     guard !isDone else { return }
     isDone = true
     cancelTimer()

@@ -104,7 +104,7 @@ struct ClientOperation: Hashable, Sendable {
 
 /// The responses that one watcher received, across all its connections.
 struct WatchRecord: Equatable, Sendable {
-  struct Delivery: Equatable, Sendable {
+  struct WatchDelivery: Equatable, Sendable {
     let at: Instant
     /// The events of one response, with its fragments combined.
     let events: [Event]
@@ -115,7 +115,7 @@ struct WatchRecord: Equatable, Sendable {
   /// A gap-free sequence of deliveries from one start revision.
   struct ContiguousDeliveries: Equatable, Sendable {
     let start: Int64
-    var deliveries: [Delivery] = []
+    var deliveries: [WatchDelivery] = []
 
   }
 
@@ -135,5 +135,5 @@ struct ClientHistory: Sendable {
   var operations: [ClientOperation] = []
   var watches: [WatchRecord] = []
 
-  var deliveries: [WatchRecord.Delivery] { watches.flatMap(\.runs).flatMap(\.deliveries) }
+  var deliveries: [WatchRecord.WatchDelivery] { watches.flatMap(\.runs).flatMap(\.deliveries) }
 }

@@ -15,7 +15,7 @@ final class CorruptionScenario {
 
   /// Randomly either verifies the member's files or damages one of them, so that reads and restarts
   /// often find the damage before a verification does.
-  func scrubOrDamageFile() {
+  func verifyOrDamageFile() {
     world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.randomBelow(900)))
     guard let files = victim.member?.storedFiles else { return }
     if world.isFaultFree || world.random.oneIn(3) {
@@ -60,7 +60,7 @@ final class CorruptionScenario {
   /// Lets the stopped member rewrite its damaged files. Sometimes its process crashes meanwhile.
   func rewriteFiles() {
     let disk = victim.disk
-    while !disk.queue.isEmpty { _ = disk.runNext() }
+    while !disk.queue.isEmpty { _ = disk.runNextOperation() }
     if !world.isFaultFree, world.random.oneIn(4) {
       disk.operationsBeforeCrash = world.random.randomBelow(20)
     }

@@ -52,7 +52,7 @@ final class DisasterRecoveryScenario {
   // MARK: - Quorum loss and recovery
 
   /// `events` has the events of each revision, and `last` is the newest revision.
-  func run(after events: [Int64: [Event]], last: Int64) {
+  func runRecovery(after events: [Int64: [Event]], last: Int64) {
     world.isHistoryChecked = true
     for host in world.hosts {
       world.crashMember(host.number)

@@ -55,7 +55,7 @@ final class SimulatedClient {
   private var core: ClientCore
   private var random: PRNG
   /// Nil after the process has exited. Its requests still arrive, but the responses are dropped.
-  private var onReport: ((ClientCore.Report) -> Void)?
+  private var onReport: ((ClientCore.CallerNotification) -> Void)?
   private var connections: [Int: Int] = [:]
   private var dialing: Set<Int> = []
   private var openStreams: [OpenStream] = []
@@ -69,7 +69,7 @@ final class SimulatedClient {
   /// `onReport` is called as soon as the bytes reach the client's host.
   init(
     world: SimulationWorld, _ options: Options, random: PRNG,
-    onReport: @escaping (ClientCore.Report) -> Void
+    onReport: @escaping (ClientCore.CallerNotification) -> Void
   ) {
     self.world = world
     self.options = options

@@ -15,7 +15,7 @@ struct SimulatedClock {
     return ClockReading(instant: cluster.world.queue.now + monotonicOffset, wall: wall)
   }
 
-  func trueTime(of instant: Instant) -> Instant {
+  func simulationTime(of instant: Instant) -> Instant {
     Instant(nanoseconds: instant.nanoseconds - monotonicOffset.nanoseconds)
   }
 }

@@ -115,7 +115,7 @@ final class SimulatedDisk: Disk {
 
   struct Submission {
     var operations: [DiskOperation]
-    let token: DiskToken
+    let token: DiskRequestID
   }
 
   private var directories: [String: Directory] = ["": Directory()]
@@ -205,12 +205,12 @@ final class SimulatedDisk: Disk {
 
   // MARK: - Submissions
 
-  func submit(_ operations: [DiskOperation], token: DiskToken) {
+  func submit(_ operations: [DiskOperation], token: DiskRequestID) {
     queue.append(Submission(operations: operations, token: token))
   }
 
   /// Runs the next queued operation. Returns the token and error if that ends its submission.
-  func runNext() -> (token: DiskToken, error: DiskError?)? {
+  func runNextOperation() -> (token: DiskRequestID, error: DiskError?)? {
     guard var submission = queue.popFirst() else { return nil }
     if !submission.operations.isEmpty {
       let operation = submission.operations.removeFirst()

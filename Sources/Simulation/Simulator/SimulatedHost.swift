@@ -73,7 +73,7 @@ final class SimulatedHost {
     member?.peers.members.contains { $0.id == other.id.value } ?? (repair != nil)
   }
 
-  func time(at now: Instant) -> ClockReading {
+  func clockReading(at now: Instant) -> ClockReading {
     ClockReading(
       instant: now + clockOffset,
       wall: WallTime(milliseconds: wallOffset + now.nanoseconds / 1_000_000))
@@ -100,7 +100,8 @@ extension SimulationWorld {
     }
     do throws(MemberError) {
       host.member = try StoreMember.recover(
-        host.configuration, disk: host.disk, time: host.time(at: queue.now), seed: random.next(),
+        host.configuration, disk: host.disk, time: host.clockReading(at: queue.now),
+        seed: random.next(),
         mark: host.appliedMark, map: { [disk = host.disk] in disk.memoryMap($0) })
       host.disk.operationsBeforeCrash = nil
     } catch {
@@ -166,7 +167,7 @@ extension SimulationWorld {
     deliver(host, .tick)
   }
 
-  func resumeMember(_ number: Int, _ incarnation: Int) {
+  func deliverResumeEvent(_ number: Int, _ incarnation: Int) {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     host.isResumeScheduled = false
@@ -191,7 +192,7 @@ extension SimulationWorld {
       return
     }
     var effects: [MemberEffect] = []
-    host.member?.step(events, at: host.time(at: queue.now), into: &effects)
+    host.member?.step(events, at: host.clockReading(at: queue.now), into: &effects)
     // The revision of a member that has read damaged data is meaningless.
     if host.member?.hasReadDamagedData == false { recordRevisions(of: host) }
     let incarnation = host.incarnation
@@ -236,7 +237,7 @@ extension SimulationWorld {
         breakLink(host.number, other.number)
       }
     case .wake(let due):
-      let delay = due - host.time(at: queue.now).instant
+      let delay = due - host.clockReading(at: queue.now).instant
       queue.schedule(.resume(host: host.number, incarnation: host.incarnation), after: delay)
     case .mark(let appliedMark):
       host.appliedMark = appliedMark
@@ -252,7 +253,7 @@ extension SimulationWorld {
   private func handleReport(_ report: MemberReport, from host: SimulatedHost) {
     switch report {
     case .roleChanged(let change):
-      leaders.add(change, at: host.id)
+      leaders.recordRoleChange(change, at: host.id)
       control?.logEvent(host.name, "\(change.role)", [["term", "\(change.term)"]])
       violations += leaders.violations
     case .autoCompactionStarted(let revision):
@@ -347,7 +348,7 @@ extension SimulationWorld {
     let host = hosts[number]
     guard host.incarnation == incarnation else { return }
     host.isDiskBusy = false
-    if let (token, error) = host.disk.runNext() {
+    if let (token, error) = host.disk.runNextOperation() {
       deliver(host, error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
     }
     if host.incarnation == incarnation { scheduleDiskOperation(host) }

@@ -23,7 +23,7 @@ struct SimulatedStoreUser {
 
 extension SimulationWorld {
   /// Runs one iteration of a user. Occasionally its process is replaced with a new one.
-  func runUser(_ number: Int) {
+  func runUserIteration(_ number: Int) {
     guard users[number].pending == nil, !isFaultFree else { return }
     if users[number].client == nil || users[number].random.oneIn(20) {
       users[number].client?.stop()
@@ -79,7 +79,7 @@ extension SimulationWorld {
 
   // MARK: - Responses
 
-  private func handleReport(_ report: ClientCore.Report, by number: Int) {
+  private func handleReport(_ report: ClientCore.CallerNotification, by number: Int) {
     guard case .responded(let id, _, let result) = report else { return }
     if let pending = users[number].pending, pending.id == id {
       users[number].pending = nil

@@ -47,7 +47,7 @@ extension SimulationWorld {
       counters.events += batch.events.count
       let run = history.watches[number].runs.count - 1
       history.watches[number].runs[run].deliveries.append(
-        WatchRecord.Delivery(
+        WatchRecord.WatchDelivery(
           at: queue.now, events: batch.events,
           progress: batch.isProgress ? batch.header.revision : nil))
     case .failure(.compacted(let oldest)):

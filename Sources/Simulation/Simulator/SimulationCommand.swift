@@ -189,7 +189,7 @@ public struct SimulationCommand: Sendable {
       let clock = ContinuousClock()
       let startedAt = clock.now
       let found = seeds.lazy.compactMap { seed in
-        violation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
+        firstViolation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
       }.first
       let milliseconds = (clock.now - startedAt).milliseconds
       guard let found else {
@@ -202,7 +202,7 @@ public struct SimulationCommand: Sendable {
     return missed == 0 ? 0 : 1
   }
 
-  private func violation(of bug: String, seed: UInt64) -> String? {
+  private func firstViolation(of bug: String, seed: UInt64) -> String? {
     if StoreSimulation.plantedBugs.contains(bug) {
       return StoreSimulation.run(seed: seed, plantedBug: bug).violations.first
     }

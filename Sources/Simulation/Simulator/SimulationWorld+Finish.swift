@@ -100,15 +100,15 @@ extension SimulationWorld {
   }
 
   private func checkClientHistory(_ end: RangeResponse) {
-    violations += AcknowledgedWriteChecker.check(history.operations, end: end)
+    violations += AcknowledgedWriteChecker.findViolations(history.operations, end: end)
     let order = LinearizabilityChecker.check(history)
     violations += order.violations
     guard violations.isEmpty else { return }
-    violations += WatchChecker.check(
+    violations += WatchChecker.findViolations(
       history.watches, events: order.events, last: end.header?.revision ?? 0)
     checkLeases(order)
     if violations.isEmpty {
-      disaster?.run(after: order.events, last: end.header?.revision ?? 0)
+      disaster?.runRecovery(after: order.events, last: end.header?.revision ?? 0)
       if let diskScenario { run(diskScenario) }
     }
   }

@@ -145,7 +145,7 @@ final class SimulationWorld {
   private func handle(_ event: ScheduledEvent) {
     switch event {
     case .tick(let host, let incarnation): tickMember(host, incarnation)
-    case .resume(let host, let incarnation): resumeMember(host, incarnation)
+    case .resume(let host, let incarnation): deliverResumeEvent(host, incarnation)
     case .disk(let host, let incarnation): runNextDiskOperation(host, incarnation)
     case .frame(let frame): deliverFrame(frame)
     case .disconnected(let host, let peer, let connection):
@@ -156,7 +156,7 @@ final class SimulationWorld {
     case .reply(let connection, let reply): deliverReply(connection, reply)
     case .lost(let connection): connectionLost(connection)
     case .client(let client, let event): clients[client].handleInput(.scheduled(event))
-    case .act(let user): runUser(user)
+    case .act(let user): runUserIteration(user)
     case .openWatch(let watcher): openWatch(watcher)
     case .moveWatch(let watcher): forceWatchReconnect(watcher)
     case .fault: injectFault()
@@ -165,7 +165,7 @@ final class SimulationWorld {
     case .heal: endFaults()
     case .sample: requestStateHashes()
     case .administer: administrator?.performNextStep()
-    case .corrupt: corruption?.scrubOrDamageFile()
+    case .corrupt: corruption?.verifyOrDamageFile()
     case .script(let timer): access?.calls.fireTimer(timer)
     case .saveBackup: disaster?.saveBackup()
     case .control(let event): control?.handle(event)

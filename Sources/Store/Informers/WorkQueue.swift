@@ -139,14 +139,16 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   /// Completes a dequeued key. `requirements` lists its writes that the informers have not yet
   /// observed. The key is not dequeued again before `pause` has passed.
-  public mutating func finish(
+  public mutating func finishProcessing(
     _ key: Key, _ outcome: Outcome, requirements: [RequiredRevision], pause: Duration = .zero,
     now: Instant, random: inout PRNG
   ) {
     guard var entry = entries[key], entry.state == .planning else {
       preconditionFailure("a finished key was taken")
     }
-    if pause > .zero { pauses.insert(Timer(due: now + pause, number: allocateNumber(), key: key)) }
+    if pause > .zero {
+      pauses.insert(Timer(due: now + pause, number: nextSequenceNumber(), key: key))
+    }
     let unmet = requirements.count + (pause > .zero ? 1 : 0)
     entry.state = .awaitingSync(unmet)
     switch outcome {
@@ -162,13 +164,13 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries[key] = entry
     for requirement in requirements {
       waiting[requirement.informer].insert(
-        PendingRequirement(revision: requirement.revision, number: allocateNumber(), key: key))
+        PendingRequirement(revision: requirement.revision, number: nextSequenceNumber(), key: key))
     }
     if unmet == 0 { markSynced(key) }
   }
 
   /// Records that an informer has observed all changes up to `revision`.
-  public mutating func advance(informer: Int, to revision: Int64) {
+  public mutating func recordProgress(informer: Int, to revision: Int64) {
     while let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()
       satisfyRequirement(of: first.key)
@@ -199,12 +201,12 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   // MARK: - Timers
 
   private mutating func setTimer(_ key: Key, _ due: Instant) -> UInt64 {
-    let timer = Timer(due: due, number: allocateNumber(), key: key)
+    let timer = Timer(due: due, number: nextSequenceNumber(), key: key)
     timers.insert(timer)
     return timer.number
   }
 
-  private mutating func allocateNumber() -> UInt64 {
+  private mutating func nextSequenceNumber() -> UInt64 {
     nextNumber += 1
     return nextNumber
   }
@@ -215,7 +217,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     return min(pause, timers.first?.due ?? pause)
   }
 
-  public mutating func runTimers(_ now: Instant) {
+  public mutating func fireDueTimers(_ now: Instant) {
     while let first = pauses.first, first.due <= now {
       _ = pauses.popFirst()
       satisfyRequirement(of: first.key)

@@ -45,7 +45,7 @@ struct KVFormatReader {
   }
 
   mutating func readLengthPrefixedBytes() throws(KVFormatError) -> Bytes {
-    do { return try reader.readPrefixed() } catch { throw formatError(error) }
+    do { return try reader.readLengthPrefixed() } catch { throw formatError(error) }
   }
 
   /// Reads a count of items that each occupy at least `itemBytesMin` bytes.

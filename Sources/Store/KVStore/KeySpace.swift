@@ -97,7 +97,7 @@ extension KeySpace {
   /// see `isApplying`.
   public mutating func apply(
     _ batch: CommandBatch, respondingTo local: NodeID, header: ResponseHeader,
-    deletedKeysMax: Int = .max, into outcomes: inout AppliedOutcomes
+    deletedKeysMax: Int = .max, into outcomes: inout CommandResults
   ) {
     precondition(!isApplying, "batches are applied one after the other")
     clusterMilliseconds = max(clusterMilliseconds, batch.clusterMilliseconds)
@@ -115,7 +115,7 @@ extension KeySpace {
   /// Continues the interrupted batch.
   public mutating func continueApplying(
     respondingTo local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
-    into outcomes: inout AppliedOutcomes
+    into outcomes: inout CommandResults
   ) {
     var writer = ResponseWriter(header)
     swap(&writer.buffer, &outcomes.buffer)
@@ -127,7 +127,7 @@ extension KeySpace {
       }
       writer.isEnabled = commands[index].origin == local
       let start = writer.buffer.count
-      let result: AppliedOutcomes.Result
+      let result: CommandResults.Result
       do throws(KVError) {
         try apply(commands[index], deletedKeysMax: deletedKeysMax, into: &writer)
         if isApplying { return unapplied = commands[index...] }
@@ -141,7 +141,7 @@ extension KeySpace {
       }
       if writer.isEnabled {
         let request = commands[index].request
-        outcomes.items.append(AppliedOutcomes.Item(request: request, result: result))
+        outcomes.items.append(CommandResults.RequestResult(request: request, result: result))
       }
     }
     // Assign a new array, because an empty slice would still keep the batch in memory.
@@ -193,7 +193,7 @@ extension KeySpace {
     _ command: KVCommand, keysMax: Int, _ writer: inout ResponseWriter
   ) throws(KVError) {
     var current = if let pending = deletion.take() { pending } else { try startDeletion(command) }
-    if advanceDeletion(&current, keysMax: keysMax, &writer, .full) {
+    if continueDeletion(&current, keysMax: keysMax, &writer, .full) {
       commit(current.write)
     } else {
       deletion = current
@@ -260,7 +260,7 @@ extension KeySpace {
 
   private mutating func applyMemberAttributes(_ command: KVCommand) {
     let attributes = MemberAttributes(member: command.origin, record: command.body.detached)
-    let position = binarySearchBoundary(memberAttributes.count) {
+    let position = firstIndexByBinarySearch(memberAttributes.count) {
       memberAttributes[$0].member < command.origin
     }
     if position < memberAttributes.count && memberAttributes[position].member == command.origin {

@@ -151,7 +151,7 @@ private struct TransactionWriteSet {
     guard puts.insert(key).inserted, !deletedKeys.contains(key) else { throw .duplicateKey }
     if deletedRanges.isEmpty { return }
     var hits: [Bool] = []
-    deletedRanges.collect(containing: key, into: &hits)
+    deletedRanges.collectPayloads(containing: key, into: &hits)
     if !hits.isEmpty { throw .duplicateKey }
   }
 }

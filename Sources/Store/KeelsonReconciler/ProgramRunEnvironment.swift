@@ -7,7 +7,7 @@ import Linux
 /// The files are in memory and are opened through `/proc`. So they never reach a disk, need no
 /// cleanup, and work in child processes that have closed their inherited descriptors.
 final class ProgramRunEnvironment {
-  private final class File {
+  private final class InMemoryFile {
     let descriptor: FileDescriptor
 
     init(_ content: Bytes) throws(Errno) {
@@ -24,14 +24,14 @@ final class ProgramRunEnvironment {
   ]
 
   let environment: [String]
-  private let previousValue: File?
-  private let previousOutput: File?
-  private let requeue: File
+  private let previousValue: InMemoryFile?
+  private let previousOutput: InMemoryFile?
+  private let requeue: InMemoryFile
 
   init(_ run: PrefixReconciler.Run) throws(Errno) {
-    previousValue = try run.previousValue.map(File.init)
-    previousOutput = try run.previousOutput.map(File.init)
-    requeue = try File(Bytes())
+    previousValue = try run.previousValue.map(InMemoryFile.init)
+    previousOutput = try run.previousOutput.map(InMemoryFile.init)
+    requeue = try InMemoryFile(Bytes())
     let values: [String?] = [
       run.key.text, run.value == nil ? "delete" : "put", "\(run.revision)", "\(run.fencingToken)",
       previousValue?.path, previousOutput?.path, requeue.path,

@@ -154,10 +154,10 @@ package enum ReconcileCommand {
     options.debounce = values.duration("debounce")
     options.runsOnce = values.boolean("once")
     if values.boolean("every-host") {
-      options.hostName = try values.givenText("host-name") ?? Machine.hostName()
+      options.hostName = try values.nonEmptyText("host-name") ?? Machine.hostName()
     }
     options.resync = values.duration("resync") == .zero ? nil : values.duration("resync")
-    options.metricsAddress = values.givenText("metrics-address")
+    options.metricsAddress = values.nonEmptyText("metrics-address")
     options.fallsBackToFreePort = !values.isGiven("metrics-address")
     return options
   }

@@ -22,7 +22,7 @@ extension PrefixReconciler {
     return key == ReconcilerPrefixes.batchKey ? batch.desired : nil
   }
 
-  mutating func debounceBatch() {
+  mutating func postponeBatchForDebounce() {
     let latest = batch.latest ?? now + configuration.debounce * Self.debouncesMax
     (batch.due, batch.latest) = (min(now + configuration.debounce, latest), latest)
   }

@@ -39,7 +39,7 @@ extension PrefixReconciler {
     updateInformer(source) { $0.handle(delivery, now: $1, random: &$2) }
   }
 
-  mutating func retryLists() {
+  mutating func performDueInformerActions() {
     for source in WatchedPrefix.allCases {
       updateInformer(source) { informer, now, _ in informer.dueAction(now: now) }
     }
@@ -73,7 +73,7 @@ extension PrefixReconciler {
     caches[source] = cache
     if source != .candidates {
       for change in changes { handleCacheChange(change, in: source) }
-      queue.advance(informer: source.rawValue, to: cache.informer.revision)
+      queue.recordProgress(informer: source.rawValue, to: cache.informer.revision)
       queueAllKeysIfListed()
     }
     stopIfDenied(rejection, to: .read, cache.informer.prefix)
@@ -88,7 +88,11 @@ extension PrefixReconciler {
     guard leadership == .active else { return }
     switch source {
     case .desired:
-      if configuration.keys.isBatch { debounceBatch() } else { handleDesiredKeyChange(key) }
+      if configuration.keys.isBatch {
+        postponeBatchForDebounce()
+      } else {
+        handleDesiredKeyChange(key)
+      }
     case .actual:
       let written = ownWrites.removeValue(forKey: key)
       guard written == nil || written != change.entry?.value else { return }

@@ -4,7 +4,7 @@ import Informers
 
 /// The lease, the election key and leadership.
 extension PrefixReconciler {
-  enum Candidacy: Equatable {
+  enum CandidacyState: Equatable {
     case none(retryAt: Instant?)
     case campaigning
     /// The election key exists under this lease with this create revision.

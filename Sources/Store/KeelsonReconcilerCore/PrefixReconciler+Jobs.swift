@@ -48,7 +48,7 @@ extension PrefixReconciler {
   /// slots, so that keys whose program hangs do not delay other keys. They get at least one slot,
   /// so that constant changes do not starve them.
   mutating func startJobs() {
-    queue.runTimers(now)
+    queue.fireDueTimers(now)
     while leadership == .active, jobs.count < configuration.concurrency {
       let retrying = jobs.values.count(where: \.isRetry)
       let slots = configuration.concurrency / 2
@@ -72,14 +72,14 @@ extension PrefixReconciler {
 
   mutating func handleDesiredKeyChange(_ key: Bytes) {
     if retries.remove(key) {
-      queue.finish(key, .failed, requirements: [], now: now, random: &random)
+      queue.finishProcessing(key, .failed, requirements: [], now: now, random: &random)
     }
     queue.add(key)
   }
 
   private mutating func startJob(_ key: Bytes, isRetry: Bool) {
     guard jobs[key] == nil else {
-      return queue.finish(key, .failed, requirements: [], now: now, random: &random)
+      return queue.finishProcessing(key, .failed, requirements: [], now: now, random: &random)
     }
     let (desired, marker) = (desiredEntry(key), cachedEntry(key, in: .markers))
     let job = KeyJob(
@@ -95,7 +95,7 @@ extension PrefixReconciler {
     foreignKeys.remove(key)
     if desired == nil, marker == nil, !hasActual { return finishJob(key, .done(requeueAfter: nil)) }
     guard let desired, marker != nil, !uncertainMarkers.contains(key) else {
-      return writeMarker(key, job, marker)
+      return writeStatusKey(key, job, marker)
     }
     guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
       job.record.value == desired.value, let output = cachedEntry(key, in: .actual)?.value
@@ -114,7 +114,7 @@ extension PrefixReconciler {
     finishJob(key, .done(requeueAfter: nil))
   }
 
-  private mutating func writeMarker(_ key: Bytes, _ job: KeyJob, _ marker: PrefixCache.Entry?) {
+  private mutating func writeStatusKey(_ key: Bytes, _ job: KeyJob, _ marker: PrefixCache.Entry?) {
     var compares: [Compare] = []
     if job.desired == nil, !configuration.keys.isBatch {
       compares.append(unchangedComparison(key, in: .desired, since: 0))
@@ -132,7 +132,7 @@ extension PrefixReconciler {
     }
     // In batch mode, do not run the program for a deletion, because it would mistake the empty
     // input for an empty prefix.
-    if configuration.keys.isBatch, job.desired == nil { return deleteActualKeyAndMarker(key, job) }
+    if configuration.keys.isBatch, job.desired == nil { return deleteActualAndStatusKeys(key, job) }
     convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)
     emit(
@@ -182,7 +182,7 @@ extension PrefixReconciler {
         return store(error: "the output exceeds \(Self.outputBytesMax) bytes", of: key, job)
       }
       counters.successfulRuns += 1
-      guard job.desired != nil else { return deleteActualKeyAndMarker(key, job) }
+      guard job.desired != nil else { return deleteActualAndStatusKeys(key, job) }
       let requeue = requeueAfter.map { min(max($0, .milliseconds(100)), .seconds(365 * 86_400)) }
       let delay = [requeue, configuration.resync].compactMap(\.self).min()
       storeOutput(output, of: key, job, runAgainAt: delay.map { now + $0 })
@@ -207,6 +207,6 @@ extension PrefixReconciler {
     let requiredRevisions = (jobs.removeValue(forKey: key)?.requiredRevisions ?? []).filter {
       caches[WatchedPrefix.leaderOnly[$0.informer]]?.informer.revision ?? 0 < $0.revision
     }
-    queue.finish(key, outcome, requirements: requiredRevisions, now: now, random: &random)
+    queue.finishProcessing(key, outcome, requirements: requiredRevisions, now: now, random: &random)
   }
 }

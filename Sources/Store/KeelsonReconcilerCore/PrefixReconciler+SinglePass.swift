@@ -12,7 +12,7 @@ extension PrefixReconciler {
     var failed: Set<Bytes> = []
   }
 
-  mutating func advanceSinglePass() {
+  mutating func checkSinglePassProgress() {
     guard let remaining = singlePass.remaining else {
       // The lease of a crashed leader has to expire first.
       let limit = configuration.timeout + .seconds(configuration.leaseSeconds)

@@ -52,7 +52,7 @@ extension PrefixReconciler {
   }
 
   /// Deletes the output and status keys. If the input key was recreated, it is already queued.
-  mutating func deleteActualKeyAndMarker(_ key: Bytes, _ job: KeyJob) {
+  mutating func deleteActualAndStatusKeys(_ key: Bytes, _ job: KeyJob) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
     sendTransaction(

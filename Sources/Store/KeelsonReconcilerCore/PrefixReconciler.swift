@@ -138,7 +138,7 @@ public struct PrefixReconciler: Core {
   var lease: SessionLease
   /// The time until which runs may continue without another lease renewal.
   var leaseDeadline: Instant?
-  var candidacy = Candidacy.none(retryAt: nil)
+  var candidacy = CandidacyState.none(retryAt: nil)
   var isOverlapChecked = false
   var leadership = LeadershipState.standby
   /// The other replica that was last logged as the leader.
@@ -203,12 +203,12 @@ public struct PrefixReconciler: Core {
     }
     if isRunning {
       sendDueElectionRequests()
-      retryLists()
+      performDueInformerActions()
       updateLeadership()
       cancelTimedOutRuns()
       queueBatchIfDue()
       startJobs()
-      if configuration.runsOnce { advanceSinglePass() }
+      if configuration.runsOnce { checkSinglePassProgress() }
     }
     continueStopping()
     if let nextDue { emit(.wake(nextDue)) }

@@ -51,7 +51,7 @@ extension Store {
         let held = try await self.performRequest { _ in try await candidate.acquire(value: value) }
         let lock = Lock(key: candidate.key.text, fencingToken: held.kvs.first?.createRevision ?? 0)
         return try await firstResult(of: { try await body(lock) }) {
-          try await self.performRequest { _ in try await candidate.awaitLoss(of: held) }
+          try await self.performRequest { _ in try await candidate.awaitLockLoss(of: held) }
         }.get()
       }, while: { try await self.performRequest { _ in try await candidate.keepLeaseAlive() } })
     // A new task does not inherit cancellation. If the request fails, the lease expires instead.

@@ -56,7 +56,7 @@ extension FlagValues {
         $0.hasPrefix(bytes: "https://") ? $0 : "https://" + $0
       }
     }
-    var (user, password) = (givenText("user"), givenText("password"))
+    var (user, password) = (nonEmptyText("user"), nonEmptyText("password"))
     if password == nil, let parts = user?.split(atFirst: ":") {
       (user, password) = (String(parts.before), String(parts.after))
     }

@@ -93,8 +93,8 @@ private final class InMemoryMember: MemberConnection {
   }
 
   /// Applies a batch of commands. An empty batch only expires leases.
-  @discardableResult private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
-    var outcomes = AppliedOutcomes()
+  @discardableResult private func apply(_ commands: [KVCommand]) -> CommandResults {
+    var outcomes = CommandResults()
     let batch = CommandBatch(
       clusterMilliseconds: milliseconds, wallTime: Machine.wallTime(), commands: commands)
     keySpace.apply(batch, respondingTo: Self.id, header: header, into: &outcomes)

@@ -221,7 +221,7 @@ public enum MessageCodec {
     }
 
     mutating func readLengthPrefixedBytes() throws(MessageCodecError) -> Bytes {
-      do { return try reader.readPrefixed() } catch { throw .reader(error) }
+      do { return try reader.readLengthPrefixed() } catch { throw .reader(error) }
     }
 
     mutating func readIndex() throws(MessageCodecError) -> LogIndex {

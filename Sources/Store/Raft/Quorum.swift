@@ -3,7 +3,7 @@ public import Base
 /// Quorum calculations. A quorum is a majority of the voters, or during joint consensus a majority
 /// of both the incoming and the outgoing voters (thesis §4.3).
 public enum Quorum {
-  public enum Outcome: Hashable, Sendable {
+  public enum VoteResult: Hashable, Sendable {
     case won
     case lost
     /// The missing votes can still decide the election.
@@ -21,13 +21,13 @@ public enum Quorum {
   }
 
   /// Returns the outcome of an election. `vote` returns nil for a voter that has not responded.
-  public static func outcome(
+  public static func voteResult(
     of configuration: ClusterConfiguration, vote: (NodeID) -> Bool?
-  ) -> Outcome {
+  ) -> VoteResult {
     guard !configuration.voters.isEmpty else { return .lost }
-    let incoming = majorityOutcome(of: configuration.voters, vote: vote)
+    let incoming = majorityVoteResult(of: configuration.voters, vote: vote)
     guard !configuration.outgoing.isEmpty else { return incoming }
-    let outgoing = majorityOutcome(of: configuration.outgoing, vote: vote)
+    let outgoing = majorityVoteResult(of: configuration.outgoing, vote: vote)
     if incoming == .lost || outgoing == .lost { return .lost }
     return incoming == .won && outgoing == .won ? .won : .pending
   }
@@ -44,7 +44,8 @@ public enum Quorum {
     return highest
   }
 
-  private static func majorityOutcome(of voters: [NodeID], vote: (NodeID) -> Bool?) -> Outcome {
+  private static func majorityVoteResult(of voters: [NodeID], vote: (NodeID) -> Bool?) -> VoteResult
+  {
     let majority = voters.count / 2 + 1
     if voters.count(where: { vote($0) == true }) >= majority { return .won }
     return voters.count(where: { vote($0) != false }) >= majority ? .pending : .lost

@@ -72,7 +72,7 @@ struct RaftLog {
 
   /// Returns the last index and payload size of the longest batch that starts at `from` and fits in
   /// `bytesMax`. A batch has at least one entry. Returns nil if `from` is after the last entry.
-  func batch(from: LogIndex, bytesMax: Int) -> (through: LogIndex, bytes: Int)? {
+  func nextBatchBounds(from: LogIndex, bytesMax: Int) -> (through: LogIndex, bytes: Int)? {
     guard from <= last.index else { return nil }
     var index = from
     var bytes = self[from].payload.count

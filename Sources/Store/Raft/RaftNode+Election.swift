@@ -20,7 +20,7 @@ extension RaftNode {
     for peer in log.configuration.allVoters where peer != id {
       send(.preVote(last: log.last), to: peer, term: hardState.term.next, into: &effects)
     }
-    tally(vote: true, of: id, into: &effects)
+    countVote(vote: true, of: id, into: &effects)
   }
 
   /// Increments the term, votes for this node and requests the other votes (Raft §5.2).
@@ -47,16 +47,17 @@ extension RaftNode {
     campaign.ownVotePersist = nil
     state = .candidate(campaign)
     if settings.plantedBug.is(.electedAlone) { return becomeLeader(into: &effects) }
-    tally(vote: true, of: id, into: &effects)
+    countVote(vote: true, of: id, into: &effects)
   }
 
   /// Records a vote or pre-vote, and changes role if it decides the outcome.
-  mutating func tally(vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]) {
+  mutating func countVote(vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect])
+  {
     switch state {
     case .preCandidate(var campaign):
       campaign.recordVote(voter, isGranted: isGranted)
       state = .preCandidate(campaign)
-      switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
+      switch Quorum.voteResult(of: log.configuration, vote: campaign.vote(of:)) {
       case .won: startElection(isTransfer: false, into: &effects)
       case .lost: becomeFollower(term: hardState.term, leader: nil, into: &effects)
       case .pending: break
@@ -64,7 +65,7 @@ extension RaftNode {
     case .candidate(var campaign):
       campaign.recordVote(voter, isGranted: isGranted)
       state = .candidate(campaign)
-      switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
+      switch Quorum.voteResult(of: log.configuration, vote: campaign.vote(of:)) {
       // Even with a majority of other votes, wait until this node's own vote is durable.
       case .won where campaign.ownVotePersist == nil: becomeLeader(into: &effects)
       case .won, .pending: break

@@ -98,7 +98,7 @@ extension RaftNode {
   }
 
   /// Returns the pending reads in order of arrival, so that a role or leader change can fail them.
-  mutating func removePendingReads() -> [ReadIndexRounds.Origin] {
+  mutating func removePendingReads() -> [ReadIndexRounds.ReadRequester] {
     switch state {
     case .follower(let followerState): followerState.reads.map { .local($0.context) }
     case .preCandidate, .candidate: []
@@ -107,7 +107,7 @@ extension RaftNode {
     }
   }
 
-  mutating func fail(_ reads: [ReadIndexRounds.Origin], into effects: inout [RaftEffect]) {
+  mutating func fail(_ reads: [ReadIndexRounds.ReadRequester], into effects: inout [RaftEffect]) {
     for read in reads {
       switch read {
       case .local(let context):

@@ -15,11 +15,11 @@ extension RaftNode {
     case .preVote(let last):
       receivePreVoteRequest(from: message.from, term: message.term, last: last, into: &effects)
     case .preVoteResponse(let isGranted):
-      if role == .preCandidate { tally(vote: isGranted, of: message.from, into: &effects) }
+      if role == .preCandidate { countVote(vote: isGranted, of: message.from, into: &effects) }
     case .vote(let last, _):
       receiveVoteRequest(from: message.from, last: last, into: &effects)
     case .voteResponse(let isGranted):
-      if role == .candidate { tally(vote: isGranted, of: message.from, into: &effects) }
+      if role == .candidate { countVote(vote: isGranted, of: message.from, into: &effects) }
     case .append, .commit, .heartbeat, .snapshot:
       receiveFromLeader(message, into: &effects)
     case .appendAccepted, .appendRejected, .heartbeatResponse, .snapshotInstalled:

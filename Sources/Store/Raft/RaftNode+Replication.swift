@@ -42,7 +42,7 @@ extension RaftNode {
   /// not, the leader steps down (thesis §6.2).
   private mutating func checkQuorum() -> Bool {
     let leaderState = leadership
-    let outcome = Quorum.outcome(of: log.configuration) { voter in
+    let outcome = Quorum.voteResult(of: log.configuration) { voter in
       if voter == id { return true }
       return leaderState.progressIndex(of: voter).map { leaderState.progress[$0].isActive } ?? false
     }
@@ -91,7 +91,7 @@ extension RaftNode {
       guard let term = log.term(at: previous) else {
         return offerSnapshot(to: peerIndex, into: &effects)
       }
-      var batch = log.batch(from: next, bytesMax: settings.appendBytesMax)
+      var batch = log.nextBatchBounds(from: next, bytesMax: settings.appendBytesMax)
       if leadership.progress[peerIndex].phase == .replicate {
         if batch == nil { return }
       } else if let bytes = batch?.bytes, bytes > Self.probeBytesMax {

@@ -7,7 +7,7 @@ import Base
 /// leader cannot tell from its clock whether it is still the leader.
 struct ReadIndexRounds {
   /// A pending read: from this node's client, or forwarded by a follower.
-  enum Origin: Hashable {
+  enum ReadRequester: Hashable {
     case local(ReadContext)
     case remote(NodeID, ReadContext)
   }
@@ -15,7 +15,7 @@ struct ReadIndexRounds {
   struct Round {
     let number: UInt64
     let index: LogIndex
-    let reads: [Origin]
+    let reads: [ReadRequester]
   }
 
   /// The maximum number of unconfirmed rounds. Further reads wait and share the next round.
@@ -26,10 +26,10 @@ struct ReadIndexRounds {
   /// The number of the latest round in this term: 1, 2, 3, ..., or zero before the first.
   private(set) var newest: UInt64 = 0
   private var unconfirmed = Deque<Round>()
-  private(set) var waiting: [Origin] = []
+  private(set) var waiting: [ReadRequester] = []
 
   /// Adds a read to the next round. Returns false if too many reads are waiting.
-  mutating func add(_ read: Origin) -> Bool {
+  mutating func add(_ read: ReadRequester) -> Bool {
     guard waiting.count < ReadIndexRounds.waitingMax else { return false }
     waiting.append(read)
     return true
@@ -50,8 +50,8 @@ struct ReadIndexRounds {
   mutating func popOldest() -> Round? { unconfirmed.popFirst() }
 
   /// Removes and returns all pending reads, in order of arrival.
-  mutating func removeAll() -> [Origin] {
-    var reads: [Origin] = []
+  mutating func removeAll() -> [ReadRequester] {
+    var reads: [ReadRequester] = []
     while let round = unconfirmed.popFirst() { reads += round.reads }
     reads += waiting
     waiting = []

@@ -17,7 +17,7 @@ final class ClientCoreRunner {
   /// `onReport` runs on the loop's thread.
   init(
     _ configuration: ClientCore.Configuration, connections: ConnectionTable, loop: EventLoop,
-    onReport: @escaping (ClientCore.Report) -> Void
+    onReport: @escaping (ClientCore.CallerNotification) -> Void
   ) {
     host = CoreHost(ClientCore(configuration), on: loop)
     self.connections = connections

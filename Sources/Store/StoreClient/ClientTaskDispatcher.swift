@@ -33,7 +33,8 @@ final class ClientTaskDispatcher {
 
   // MARK: - Producers
 
-  func makeInboxProducer(of id: StoreCallID, _ request: UnaryRequest) -> ResultQueue<Bytes>.Producer
+  func makeResultProducer(of id: StoreCallID, _ request: UnaryRequest)
+    -> ResultQueue<Bytes>.Producer
   {
     ResultQueue.Producer(
       start: { [self] inbox in
@@ -46,7 +47,7 @@ final class ClientTaskDispatcher {
       })
   }
 
-  func makeInboxProducer(
+  func makeResultProducer(
     of id: StoreCallID, renewing lease: Int64
   ) -> ResultQueue<LeaseKeepAliveResponse>.Producer {
     ResultQueue.Producer(
@@ -60,7 +61,7 @@ final class ClientTaskDispatcher {
       })
   }
 
-  func makeInboxProducer(of id: StoreWatchID, _ request: WatchCreateRequest)
+  func makeResultProducer(of id: StoreWatchID, _ request: WatchCreateRequest)
     -> ResultQueue<WatchBatch>.Producer
   {
     ResultQueue.Producer(
@@ -77,7 +78,7 @@ final class ClientTaskDispatcher {
 
   // MARK: - Results
 
-  private func handle(_ report: ClientCore.Report) {
+  private func handle(_ report: ClientCore.CallerNotification) {
     switch report {
     case .responded(let id, _, let result):
       if let inbox = calls.removeValue(forKey: id) {

@@ -89,7 +89,7 @@ public final class StoreClient: Sendable {
 
   /// Creates a separate runner that shares this client's connections, for a component on the event
   /// loop.
-  func makeRunner(onReport: @escaping (ClientCore.Report) -> Void) -> ClientCoreRunner {
+  func makeRunner(onReport: @escaping (ClientCore.CallerNotification) -> Void) -> ClientCoreRunner {
     ClientCoreRunner(configuration, connections: connections.value, loop: loop, onReport: onReport)
   }
 
@@ -102,7 +102,7 @@ public final class StoreClient: Sendable {
     }
     let id = StoreCallID(nextID())
     let inbox = ResultQueue<Bytes>(on: loop) { [dispatcher] in
-      dispatcher.value.makeInboxProducer(of: id, request)
+      dispatcher.value.makeResultProducer(of: id, request)
     }
     return try await inbox.next()
   }
@@ -212,7 +212,7 @@ public final class StoreClient: Sendable {
   public func keepAlive(id: Int64) -> LeaseKeepAlive {
     let call = StoreCallID(nextID())
     let inbox = ResultQueue<LeaseKeepAliveResponse>(on: loop) { [dispatcher] in
-      dispatcher.value.makeInboxProducer(of: call, renewing: id)
+      dispatcher.value.makeResultProducer(of: call, renewing: id)
     }
     return LeaseKeepAlive(subscription: Subscription(inbox))
   }
@@ -224,7 +224,7 @@ public final class StoreClient: Sendable {
   public func watch(_ request: WatchCreateRequest) -> StoreWatch {
     let id = StoreWatchID(nextID())
     let inbox = ResultQueue<WatchBatch>(on: loop) { [dispatcher] in
-      dispatcher.value.makeInboxProducer(of: id, request)
+      dispatcher.value.makeResultProducer(of: id, request)
     }
     return StoreWatch(subscription: Subscription(inbox)) { [loop, dispatcher] in
       loop.submit { dispatcher.value.requestProgress(id) }

@@ -90,7 +90,7 @@ extension ClientCore {
     case .success(let response):
       if call.endpointCounter == endpointCounter, let old = timedOutEndpoint.take(), old != endpoint
       {
-        moveWatches(from: old)
+        failOverWatches(from: old)
       }
       if call.lease == nil {
         finishCall(id, call, .success(response))
@@ -126,7 +126,7 @@ extension ClientCore {
     case .fail(.timedOut): finishCall(id, call, .failure(.timedOut(cause: call.cause)))
     case .fail(let error): finishCall(id, call, .failure(error))
     case .retry:
-      let delay = call.delay.next()
+      let delay = call.delay.nextDelay()
       calls[id] = call
       // Do not wait beyond the deadline. A retry at the deadline fails the call with a timeout.
       scheduleRetry(stream, min(delay, max(.zero, call.deadline - now)))

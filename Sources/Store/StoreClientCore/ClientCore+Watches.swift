@@ -51,7 +51,7 @@ extension ClientCore {
 
   /// Moves the watches from an unresponsive member to the current one. They would otherwise receive
   /// nothing until a keepalive ping times out.
-  mutating func moveWatches(from old: Int) {
+  mutating func failOverWatches(from old: Int) {
     let affected = watches.filter { $0.value.endpointCounter % configuration.endpointCount == old }
     for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.hasStream {
       let stream = StreamID(owner: .watch(id), attempt: watch.attempt)
@@ -81,7 +81,7 @@ extension ClientCore {
       return handleStreamEnd(stream, .status(status))
     }
     watches[id]?.delay.reset()
-    switch watches[id]?.cursor.advance(response) {
+    switch watches[id]?.cursor.handleResponse(response) {
     case .deliver(let batch):
       if batch.isProgress { watches[id]?.needsProgress = false }
       emit(.report(.delivered(id, .success(batch))))
@@ -118,7 +118,7 @@ extension ClientCore {
       }
     }
     (watch.isCreated, watch.hasStream) = (false, false)
-    let delay = watch.delay.next()
+    let delay = watch.delay.nextDelay()
     watches[id] = watch
     scheduleRetry(stream, delay)
   }

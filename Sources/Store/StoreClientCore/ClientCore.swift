@@ -80,12 +80,12 @@ public struct ClientCore: Core {
     case send(StreamID, Bytes)
     /// Cancels a call or stream, which then produces no more events.
     case cancel(StreamID)
-    case report(Report)
+    case report(CallerNotification)
     case wake(at: Instant)
   }
 
   /// A result for the code that started a call or watch.
-  public enum Report: Hashable, Sendable {
+  public enum CallerNotification: Hashable, Sendable {
     case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
     /// A batch of watch events, or the failure that ends the watch.
     case delivered(StoreWatchID, Result<WatchBatch, StoreError>)
@@ -176,7 +176,7 @@ public struct ClientCore: Core {
   }
 
   /// Emits `report` and returns true if the client is closed.
-  mutating func rejectIfClosed(_ report: Report) -> Bool {
+  mutating func rejectIfClosed(_ report: CallerNotification) -> Bool {
     if isClosed { emit(.report(report)) }
     return isClosed
   }

@@ -29,7 +29,7 @@ extension UnaryRequest {
 }
 
 extension StoreEvent {
-  public init(_ report: ClientCore.Report) {
+  public init(_ report: ClientCore.CallerNotification) {
     switch report {
     case .responded(let id, let method, let result):
       self = .completed(id, StoreResult(to: method, result))

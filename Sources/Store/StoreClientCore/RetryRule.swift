@@ -40,7 +40,7 @@ struct RetryBackoff: Hashable, Sendable {
   }
 
   /// Returns zero for the first attempts, then 25 ms, doubling up to 800 ms.
-  mutating func next() -> Duration {
+  mutating func nextDelay() -> Duration {
     failures += 1
     if failures < immediateAttempts { return .zero }
     return .milliseconds(25 << min(failures - immediateAttempts, 5))

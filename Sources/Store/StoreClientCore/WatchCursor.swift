@@ -20,7 +20,7 @@ struct WatchCursor: Hashable, Sendable {
     self.request = request
   }
 
-  mutating func advance(_ response: WatchResponse) -> WatchAction {
+  mutating func handleResponse(_ response: WatchResponse) -> WatchAction {
     let revision = response.header?.revision ?? 0
     if response.canceled { return .forCanceledResponse(response) }
     if response.created {

@@ -52,8 +52,8 @@ public struct ClientConfiguration: Hashable, Sendable {
     endpoints =
       discovered ?? values.text("endpoints").split { $0 == "," || $0 == " " }.map(String.init)
     credentials = StoreCredentials(
-      trustedCAs: values.givenText("cacert"), certificate: values.givenText("cert"),
-      key: values.givenText("key"),
+      trustedCAs: values.nonEmptyText("cacert"), certificate: values.nonEmptyText("cert"),
+      key: values.nonEmptyText("key"),
       skipsVerification: values.boolean("insecure-skip-tls-verify"))
     options = StoreClientOptions(
       requestTimeout: values.duration("command-timeout"),
@@ -61,7 +61,7 @@ public struct ClientConfiguration: Hashable, Sendable {
       keepaliveTime: values.duration("keepalive-time"),
       keepaliveTimeout: values.duration("keepalive-timeout"))
     let usesTLS = endpoints.contains { $0.hasPrefix("https://") }
-    let hasCertificates = ["cacert", "cert", "key"].contains { values.givenText($0) != nil }
+    let hasCertificates = ["cacert", "cert", "key"].contains { values.nonEmptyText($0) != nil }
     var file: ClientConfigurationFile?
     if endpoints.isEmpty {
       let store = try LocalStoreFinder(on: host, timeout: options.requestTimeout)

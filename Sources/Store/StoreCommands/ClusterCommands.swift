@@ -95,7 +95,7 @@ extension StoreCommand {
     flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
     let endpoints = try await session.endpoints(values)
-    let health = await session.mapConcurrently(endpoints) { await session.health(of: $0) }
+    let health = await session.mapConcurrently(endpoints) { await session.checkHealth(of: $0) }
     var (out, errors) = (ByteBuffer(), ByteBuffer())
     try session.printer.render(health, into: &out, errors: &errors)
     session.console.write(out.take())
@@ -200,7 +200,7 @@ extension CommandSession {
   }
 
   /// Reads one key linearizably, and then the alarms, as etcdctl does since 3.5.
-  fileprivate func health(of endpoint: String) async -> EndpointHealth {
+  fileprivate func checkHealth(of endpoint: String) async -> EndpointHealth {
     let started = ContinuousClock.now
     let result = await callEndpoint(endpoint) { (client) async throws(StoreError) in
       do throws(StoreError) {

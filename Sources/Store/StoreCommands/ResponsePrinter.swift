@@ -90,12 +90,12 @@ struct ResponsePrinter: Sendable {
   }
 
   func renderSimple(_ kv: KeyValue, into out: inout ByteBuffer) {
-    if !style.valueOnly { out.writeLine(formatted(kv.key)) }
+    if !style.valueOnly { out.writeLine(formattedBytes(kv.key)) }
     out.writeLine(formattedValue(of: kv))
   }
 
-  private func formatted(_ bytes: Bytes) -> Bytes {
-    guard style.isHex else { return style.isTerminal ? Self.quotingControls(bytes) : bytes }
+  private func formattedBytes(_ bytes: Bytes) -> Bytes {
+    guard style.isHex else { return style.isTerminal ? Self.quotingIfUnprintable(bytes) : bytes }
     var text = ByteBuffer(capacity: bytes.count * 4)
     for offset in 0..<bytes.count {
       text.write("\\x")
@@ -106,17 +106,17 @@ struct ResponsePrinter: Sendable {
 
   private func formattedValue(of kv: KeyValue) -> Bytes {
     let value = kv.value
-    guard style.isTerminal, !style.isHex, !value.isEmpty else { return formatted(value) }
+    guard style.isTerminal, !style.isHex, !value.isEmpty else { return formattedBytes(value) }
     let mayBeJSON = value[0] == UInt8(ascii: "{") || value[0] == UInt8(ascii: "[")
     let document =
       mayBeJSON
       ? try? JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
       : style.decodeRecord(kv.key, value)
-    return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? formatted(value)
+    return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? formattedBytes(value)
   }
 
   /// Quotes bytes that are not UTF-8 or contain control characters other than tab and LF.
-  private static func quotingControls(_ bytes: Bytes) -> Bytes {
+  private static func quotingIfUnprintable(_ bytes: Bytes) -> Bytes {
     let isText = bytes.utf8?.unicodeScalars.allSatisfy {
       $0 == "\n" || $0 == "\t" || ($0.value >= 0x20 && !(0x7F...0x9F).contains($0.value))
     }

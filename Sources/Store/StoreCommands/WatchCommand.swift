@@ -89,7 +89,7 @@ extension CommandSession {
       } catch {
         console.writeError(Bytes(error.text))
       }
-      try await run(arguments.program, for: batch)
+      try await runProgramPerEvent(arguments.program, for: batch)
     }
   }
 
@@ -100,7 +100,9 @@ extension CommandSession {
     }
   }
 
-  private func run(_ program: [String], for batch: WatchBatch) async throws(CommandFailure) {
+  private func runProgramPerEvent(_ program: [String], for batch: WatchBatch)
+    async throws(CommandFailure)
+  {
     if program.isEmpty { return }
     for event in batch.events {
       try await console.runProgram(

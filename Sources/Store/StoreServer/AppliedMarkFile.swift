@@ -63,7 +63,7 @@ final class AppliedMarkFile {
     return status.kind == .file && status.owner == Machine.userID
   }
 
-  private func openSharedMemoryPage() -> SharedPage? {
+  private func openSharedMemoryPage() -> SharedFileMapping? {
     let count = AppliedEntryMark.slots * AppliedEntryMark.slotBytes
     do {
       guard let path = Self.sharedMemoryPath(of: directory) else { throw Errno.notFound }
@@ -72,7 +72,7 @@ final class AppliedMarkFile {
         try Files.open(path, options).write(Bytes([UInt8](repeating: 0, count: count)))
       }
       guard try Self.isOwnedByCurrentUser(path) else { throw Errno.notPermitted }
-      return try SharedPage(path, count: count)
+      return try SharedFileMapping(path, count: count)
     } catch {
       logger.warn(
         "cannot record the last applied Raft index in shared memory; if this member "

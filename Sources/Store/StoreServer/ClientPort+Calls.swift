@@ -111,7 +111,7 @@ extension ClientPort {
   private func closeCall(_ origin: RequestOrigin, code: UInt32) {
     streamsRequiringLeader.remove(origin)
     guard let method = calls.removeAbortedCall(origin) else { return }
-    checksums.finish(origin)
+    checksums.takeChecksumMessage(origin)
     owner?.metrics.recordCallEnd(method, code: code)
     owner?.handle(.closed(origin))
   }
@@ -146,7 +146,7 @@ extension ClientPort {
       organizations: certificate.organizations.map { Bytes($0) })
     // A certificate that matches the store's internal identity is treated as a user, so that it
     // cannot impersonate that identity, which needs no user.
-    if certificateNamesUser(newIdentity) || newIdentity == .store {
+    if usesCommonNameAsUser(newIdentity) || newIdentity == .store {
       newIdentity.user = .certificate
     }
     identities[certificate] = newIdentity

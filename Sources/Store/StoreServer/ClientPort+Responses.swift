@@ -80,14 +80,14 @@ extension ClientPort {
       server?.sendUnaryResponse(response, on: origin.id)
       return
     }
-    finish(call, response: response, on: origin.id)
+    finishCall(call, response: response, on: origin.id)
   }
 
   private func deliver(end status: EtcdStatus, to origin: RequestOrigin) {
     guard origin.connection != HealthProbeTracker.connection else {
       return handleProbeRead(origin, status)
     }
-    if let last = checksums.finish(origin), status == .ok { send(last, to: origin) }
+    if let last = checksums.takeChecksumMessage(origin), status == .ok { send(last, to: origin) }
     guard let method = calls.removeCompletedCall(origin) else { return }
     if !streamsRequiringLeader.isEmpty { streamsRequiringLeader.remove(origin) }
     owner?.metrics.recordCallEnd(method, code: status.code)
@@ -99,6 +99,6 @@ extension ClientPort {
       server?.sendStatus(GRPCStatus(status), on: origin.id)
       return
     }
-    finish(call, status: status, on: origin.id)
+    finishCall(call, status: status, on: origin.id)
   }
 }

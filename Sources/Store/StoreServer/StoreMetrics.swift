@@ -22,10 +22,10 @@ final class StoreMetrics: Sendable {
   private let receivedMessages: [Counter]
   /// The sent messages. A successful unary call counts as one.
   private let sentMessages: [Counter]
-  private let alarms = SetMembershipGauges(
+  private let alarms = LabelPairGauges(
     "etcd_debugging_server_alarms", help: "1 for each active alarm.",
     labels: ("server_id", "alarm_type"))
-  private let knownPeers = SetMembershipGauges(
+  private let knownPeers = LabelPairGauges(
     "etcd_network_known_peers", help: "1 for each member in this member's member list.",
     labels: ("Local", "Remote"))
   /// The failed calls by method and code. Counters are created on first use.
@@ -140,13 +140,13 @@ final class StoreMetrics: Sendable {
 
   func render(_ current: MemberStats) -> String {
     stats.withLock { $0 = current }
-    alarms.setElements(
+    alarms.setActivePairs(
       current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
   }
 
   func recordMembers(_ members: [NodeID], local: NodeID) {
-    knownPeers.setElements(members.map { (local.description, $0.description) }, registry)
+    knownPeers.setActivePairs(members.map { (local.description, $0.description) }, registry)
   }
 
   /// Records one check of `/livez` or `/readyz`.

@@ -27,7 +27,7 @@ final class StoreServer: PeerTransportDelegate {
   private var peers: PeerTransport?
   private(set) var clients: ClientPort?
   /// The start time and latency histogram of each pending disk submission that contains a sync.
-  private var pendingSyncs: [DiskToken: (at: Instant, seconds: Histogram)] = [:]
+  private var pendingSyncs: [DiskRequestID: (at: Instant, seconds: Histogram)] = [:]
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
@@ -187,7 +187,7 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// Handles a completed disk submission, on the event loop's thread.
-  func handleDiskCompletion(_ token: DiskToken, _ error: DiskError?) {
+  func handleDiskCompletion(_ token: DiskRequestID, _ error: DiskError?) {
     let writeTime = dependencies.disk.takeWriteTime()
     if let sync = pendingSyncs.removeValue(forKey: token) {
       let elapsed = Machine.now() - sync.at
@@ -253,7 +253,7 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  private func submit(_ operations: [DiskOperation], _ token: DiskToken) {
+  private func submit(_ operations: [DiskOperation], _ token: DiskRequestID) {
     var seconds: Histogram?
     for operation in operations {
       switch operation {
@@ -387,7 +387,7 @@ final class StoreServer: PeerTransportDelegate {
             + "members') or, if no other member has the data, restore a backup (see 'keelson help "
             + "backups').",
           ["directory": configuration.dataDirectory])
-        finish(.exit(code: 1))
+        terminate(.exit(code: 1))
       }
     }
   }
@@ -395,7 +395,7 @@ final class StoreServer: PeerTransportDelegate {
   /// Rewrites the stopped member's files from memory. Returns false if that failed.
   private func rewriteFilesFromMemory() -> Bool {
     // Submissions complete in order, so the disk thread is idle after this one.
-    let barrier = DiskToken(.max)
+    let barrier = DiskRequestID(.max)
     pendingSyncs[barrier] = (Machine.now(), metrics.commitSeconds)
     dependencies.disk.submit([], token: barrier)
     loop.run { pendingSyncs[barrier] == nil }
@@ -427,7 +427,7 @@ final class StoreServer: PeerTransportDelegate {
   /// timeout, and drains the clients. A second signal exits immediately.
   func shutDown(_ signal: Signal) {
     if case .stopped(.restart) = phase { phase = .stopped(.exit(code: 0)) }
-    guard case .serving = phase else { return finish(.exit(code: 0)) }
+    guard case .serving = phase else { return terminate(.exit(code: 0)) }
     logger.info("leaving", ["signal": signal.number])
     phase = .shuttingDown
     clients?.drain()
@@ -451,7 +451,7 @@ final class StoreServer: PeerTransportDelegate {
       hasFoundDamageAtExit = true
       return host.enqueue(.verificationFailed(file))
     }
-    finish(.exit(code: 0))
+    terminate(.exit(code: 0))
   }
 
   private func stop(because reason: StopReason) {
@@ -465,7 +465,7 @@ final class StoreServer: PeerTransportDelegate {
         "stopped: this member was removed from the cluster. If the cause was "
           + "--force-new-cluster on another member, this member's data directory may contain "
           + "writes that are missing from the cluster")
-      return finish(.exit(code: 0))
+      return terminate(.exit(code: 0))
     case .alreadyBootstrapped:
       logger.error(
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
@@ -489,31 +489,31 @@ final class StoreServer: PeerTransportDelegate {
           + "unavailable until the automatic repair completes",
         ["file": "\(configuration.dataDirectory)/\(file.text)"])
       isDamaged = true
-      if case .shuttingDown = phase { return finish(.exit(code: 0)) }
-      return finish(.restart)
+      if case .shuttingDown = phase { return terminate(.exit(code: 0)) }
+      return terminate(.restart)
     case .undecodable(let index):
       logger.error(
         "stopped: this version of Keelson cannot decode a committed Raft log entry; if "
           + "other members run a newer version, upgrade this member",
         ["index": index])
     }
-    finish(.exit(code: 1))
+    terminate(.exit(code: 1))
   }
 
   private func requestRebuild() {
     do throws(Errno) {
       try clusterIdentity.write(in: configuration.dataDirectory, named: MemberRebuild.marker)
-      finish(.rebuild)
+      terminate(.rebuild)
     } catch {
       let advice = StartError.replacementAdvice(of: configuration.name)
       logger.error(
         "stopped: this member's data is unusable, and the automatic rebuild cannot "
           + "start because writing to the data directory failed. \(advice)", ["error": error])
-      finish(.exit(code: 1))
+      terminate(.exit(code: 1))
     }
   }
 
-  private func finish(_ termination: Termination) {
+  private func terminate(_ termination: Termination) {
     if case .stopped = phase { return }
     phase = .stopped(termination)
     host.close()

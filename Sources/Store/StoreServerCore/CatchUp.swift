@@ -45,7 +45,7 @@ struct StartupCatchUp {
   var readCount: Int { reads.count }
 
   /// Returns true if the caller must request a read index, because no request is pending.
-  mutating func startRead() -> Bool { !exchange(&isReadPending, with: true) }
+  mutating func tryStartReadIndex() -> Bool { !exchange(&isReadPending, with: true) }
 
   mutating func readFailed() { isReadPending = false }
 

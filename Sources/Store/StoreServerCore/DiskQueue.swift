@@ -2,7 +2,7 @@ import Base
 
 /// The outstanding disk submissions, in order.
 struct DiskQueue {
-  enum Purpose {
+  enum SubmissionPurpose {
     case log
     case spare
     case checkpoint
@@ -12,20 +12,20 @@ struct DiskQueue {
     case housekeeping
   }
 
-  private var outstanding = Deque<(token: DiskToken, purpose: Purpose)>()
+  private var outstanding = Deque<(token: DiskRequestID, purpose: SubmissionPurpose)>()
   private var next: UInt64 = 1
 
-  var oldest: DiskToken? { outstanding.first?.token }
+  var oldest: DiskRequestID? { outstanding.first?.token }
 
-  mutating func beginSubmission(_ purpose: Purpose) -> DiskToken {
-    let token = DiskToken(next)
+  mutating func beginSubmission(_ purpose: SubmissionPurpose) -> DiskRequestID {
+    let token = DiskRequestID(next)
     next += 1
     outstanding.append((token, purpose))
     return token
   }
 
   /// Completes the oldest submission. Traps if the disk completes out of order or twice.
-  mutating func end(_ token: DiskToken) -> Purpose {
+  mutating func completeSubmission(_ token: DiskRequestID) -> SubmissionPurpose {
     guard let first = outstanding.popFirst(), first.token == token else {
       preconditionFailure("submissions complete in order")
     }

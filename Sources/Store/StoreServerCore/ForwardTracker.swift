@@ -14,13 +14,13 @@ struct ForwardedWriteTracker {
     self.incarnation = incarnation
   }
 
-  mutating func frame(_ commands: [KVCommand], in term: Term) -> PeerFrame {
+  mutating func makeForwardFrame(_ commands: [KVCommand], in term: Term) -> PeerFrame {
     lastNumber += 1
     return .forward(incarnation: incarnation, number: lastNumber, term: term, commands: commands)
   }
 
   /// Returns false if the frame is a duplicate, whose writes must not be proposed again.
-  mutating func accept(_ peer: NodeID, incarnation: UInt64, number: UInt64) -> Bool {
+  mutating func recordIfNew(_ peer: NodeID, incarnation: UInt64, number: UInt64) -> Bool {
     if let last = lastAccepted[peer], last.life == incarnation, number <= last.number {
       return false
     }

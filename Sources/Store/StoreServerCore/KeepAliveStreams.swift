@@ -28,9 +28,9 @@ struct KeepAliveStreams {
 
   mutating func end(_ origin: RequestOrigin, _ status: EtcdStatus, into output: inout MemberOutput)
   {
-    abandon(origin)
-    output.end(origin, status)
+    removeStream(origin)
+    output.endCall(origin, status)
   }
 
-  mutating func abandon(_ origin: RequestOrigin) { streams[origin] = nil }
+  mutating func removeStream(_ origin: RequestOrigin) { streams[origin] = nil }
 }

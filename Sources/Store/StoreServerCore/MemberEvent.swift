@@ -24,8 +24,8 @@ public enum MemberEvent: Sendable, CoreEvent {
   case memberListReceived(MemberList)
   /// This peer's data is outdated, and it requests to be replaced with a new member ID.
   case replacementRequested(NodeID)
-  case diskCompleted(DiskToken)
-  case diskFailed(DiskToken, DiskError)
+  case diskCompleted(DiskRequestID)
+  case diskFailed(DiskRequestID, DiskError)
   /// One of `StoreMember.storedFiles` is missing, or does not match its checksums.
   case verificationFailed(FilePath)
 }
@@ -33,7 +33,7 @@ public enum MemberEvent: Sendable, CoreEvent {
 /// An action that the server must perform for a `StoreMember`. Effects are ordered.
 public enum MemberEffect: Sendable {
   /// Submit the operations to the disk, then deliver `.diskCompleted` or `.diskFailed`.
-  case disk([DiskOperation], DiskToken)
+  case disk([DiskOperation], DiskRequestID)
   /// Send one frame. Its chunks may share storage with other frames and with the log.
   case send([Bytes], to: NodeID)
   /// Immediately store the ID of the last applied entry so that it survives the process, because

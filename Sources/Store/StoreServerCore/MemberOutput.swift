@@ -12,7 +12,7 @@ struct MemberOutput {
   private var firstEffect = 0
   private var diskQueue = DiskQueue()
 
-  var oldestSubmission: DiskToken? { diskQueue.oldest }
+  var oldestSubmission: DiskRequestID? { diskQueue.oldest }
 
   /// Appends effects directly to the caller's array until `endStep`, to avoid an allocation.
   mutating func beginStep(with effects: inout [MemberEffect]) {
@@ -43,11 +43,13 @@ struct MemberOutput {
     emit(.send([frame.encoded()], to: peer))
   }
 
-  mutating func submit(_ operations: [DiskOperation], _ purpose: DiskQueue.Purpose) {
+  mutating func submit(_ operations: [DiskOperation], _ purpose: DiskQueue.SubmissionPurpose) {
     emit(.disk(operations, diskQueue.beginSubmission(purpose)))
   }
 
-  mutating func completeSubmission(_ token: DiskToken) -> DiskQueue.Purpose { diskQueue.end(token) }
+  mutating func completeSubmission(_ token: DiskRequestID) -> DiskQueue.SubmissionPurpose {
+    diskQueue.completeSubmission(token)
+  }
 
   /// Responds to a unary call with the bytes of the reply buffer after `start`.
   mutating func respond(to origin: RequestOrigin, from start: Int) {
@@ -61,13 +63,13 @@ struct MemberOutput {
   }
 
   /// Sends a message on a stream, which stays open.
-  mutating func stream(_ message: some ProtobufMessage, to origin: RequestOrigin) {
+  mutating func sendStreamMessage(_ message: some ProtobufMessage, to origin: RequestOrigin) {
     let start = reply.buffer.count
     message.encode(into: &reply.buffer)
     reply.items.append(.message(origin, bytes: start..<reply.buffer.count))
   }
 
-  mutating func end(_ origin: RequestOrigin, _ status: EtcdStatus) {
+  mutating func endCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
     reply.items.append(.end(origin, status))
   }
 

@@ -64,7 +64,7 @@ public struct MemberCounters: Sendable {
   var rangesServed: UInt64 = 0
   private var lastLeader: NodeID?
 
-  mutating func observe(leader: NodeID?) {
+  mutating func countLeaderChange(leader: NodeID?) {
     if leader != nil, leader != exchange(&lastLeader, with: leader) { leaderChanges += 1 }
   }
 }

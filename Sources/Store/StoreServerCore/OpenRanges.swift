@@ -74,7 +74,7 @@ struct RangeReadsInProgress {
       reading = try keySpace.startRangeRead(
         query.request, identity: query.read.identity, header: header)
     } catch {
-      return output.end(query.read.origin, error.status)
+      return output.endCall(query.read.origin, error.status)
     }
     for _ in 0..<Self.initialSlices where !reading.isFinished {
       keySpace.continueRangeRead(&reading, keysMax: Self.keysPerSlice)
@@ -86,7 +86,7 @@ struct RangeReadsInProgress {
 
   /// Continues reading the open ranges and sending large responses. The size classes that have work
   /// share the budget of keys and bytes equally.
-  mutating func advance(
+  mutating func continueRanges(
     reading keySpace: inout KeySpace, header: ResponseHeader, into output: inout MemberOutput
   ) {
     let busy = queues.indices.filter { queues[$0].count > 0 }
@@ -173,7 +173,7 @@ struct RangeReadsInProgress {
 
   // MARK: - Interruptions
 
-  mutating func abandon(_ origin: RequestOrigin, in keySpace: inout KeySpace) {
+  mutating func cancelRange(_ origin: RequestOrigin, in keySpace: inout KeySpace) {
     _ = removeResponse(for: origin)
     for queue in queues.indices {
       for _ in 0..<queues[queue].waiting.count {

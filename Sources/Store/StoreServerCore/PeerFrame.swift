@@ -36,8 +36,8 @@ enum PeerFrame: Equatable {
   case pong(UInt64)
   /// The sender has left Raft to repair its checkpoint.
   case damaged
-  case hashRequest(HashPoint)
-  case hashResponse(HashPoint, UInt64)
+  case hashRequest(HashedLogPosition)
+  case hashResponse(HashedLogPosition, UInt64)
 
   static let version: UInt8 = 1
 
@@ -178,10 +178,10 @@ enum PeerFrame: Equatable {
         let (sender, startup) = (try DiskWatermark(from: &reader), try DiskWatermark(from: &reader))
         frame = .watermarks(sender, startup: startup, receiver: try DiskWatermark(from: &reader))
       case .damaged: frame = .damaged
-      case .hashRequest: frame = .hashRequest(try HashPoint(from: &reader))
+      case .hashRequest: frame = .hashRequest(try HashedLogPosition(from: &reader))
       case .hashResponse:
         frame = .hashResponse(
-          try HashPoint(from: &reader), try reader.readInteger(littleEndian: UInt64.self))
+          try HashedLogPosition(from: &reader), try reader.readInteger(littleEndian: UInt64.self))
       default:
         let number = try reader.readInteger(littleEndian: UInt64.self)
         frame = kind == .ping ? .ping(number) : .pong(number)
@@ -227,7 +227,7 @@ enum PeerFrame: Equatable {
     var reader = ByteReader(body)
     let snapshot = LogIndex(try reader.readVarint())
     if kind == .snapshotExpired { return .snapshotExpired(snapshot: snapshot) }
-    let file = try reader.readPrefixed()
+    let file = try reader.readLengthPrefixed()
     let offset = try reader.readVarint()
     if kind == .fetch { return .fetch(snapshot: snapshot, file: file, offset: offset) }
     let total = try reader.readVarint()
@@ -237,7 +237,7 @@ enum PeerFrame: Equatable {
   }
 }
 
-extension HashPoint {
+extension HashedLogPosition {
   fileprivate init(from reader: inout ByteReader) throws(ByteReaderError) {
     index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
     revision = try reader.readInteger(littleEndian: Int64.self)

@@ -8,14 +8,14 @@ import Raft
 /// Numbers are consecutive from a random start, so that a command from a previous process of this
 /// member does not match a current write.
 struct PendingWrites {
-  enum Client {
+  enum Requester {
     case unary(RequestOrigin)
     /// One message on a LeaseKeepAlive stream.
     case keepAlive(RequestOrigin)
     case memberChange(RequestOrigin, MemberChange)
     /// A write that exceeded the quota. A NOSPACE alarm is proposed instead, and the write fails
     /// once the alarm is active.
-    indirect case overQuota(Client)
+    indirect case overQuota(Requester)
     /// A write for a call to the Lock or Election service.
     case lock(RequestOrigin)
     /// An Authenticate call that waits for the store to have a token secret.
@@ -25,7 +25,7 @@ struct PendingWrites {
   }
 
   struct Write {
-    let client: Client
+    let client: Requester
     let deadline: Instant
     /// The command and the term in which it was proposed or forwarded. Nil while it is queued, or
     /// if a snapshot may contain its outcome.
@@ -48,7 +48,7 @@ struct PendingWrites {
 
   var nextNumber: UInt64 { first + UInt64(slots.count) }
 
-  mutating func add(_ client: Client, deadline: Instant) -> UInt64 {
+  mutating func add(_ client: Requester, deadline: Instant) -> UInt64 {
     let number = nextNumber
     slots.append(Write(client: client, deadline: deadline))
     count += 1
@@ -71,7 +71,7 @@ struct PendingWrites {
   }
 
   /// Marks a command that the leader of `term` rejected as unsent, and returns it.
-  mutating func reclaimRejected(_ number: UInt64, in term: Term) -> KVCommand? {
+  mutating func takeRejectedCommand(_ number: UInt64, in term: Term) -> KVCommand? {
     guard let position = slotIndex(number), let sent = slots[position]?.sent, sent.term == term
     else { return nil }
     slots[position]?.sent = nil
@@ -84,7 +84,7 @@ struct PendingWrites {
   /// Call it when an entry of `term` is applied. Terms never decrease in the log (Raft §5.3), and a
   /// command is proposed only in the term in which it was sent, so these commands can never be
   /// committed.
-  mutating func reclaimLost(before term: Term) -> [KVCommand] {
+  mutating func takeUnconfirmedCommands(before term: Term) -> [KVCommand] {
     var lost: [KVCommand] = []
     for position in 0..<slots.count {
       guard let sent = slots[position]?.sent, sent.term < term else { continue }

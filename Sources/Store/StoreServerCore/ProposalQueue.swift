@@ -78,7 +78,7 @@ struct ProposalQueue {
   }
 
   /// Returns the oldest commands that fit in `bytesMax`, but at least one.
-  func prefix(bytesMax: Int) -> [KVCommand] {
+  func oldestCommands(bytesMax: Int) -> [KVCommand] {
     guard bytes > bytesMax else { return commands }
     var count = 0
     var total = 0

@@ -4,7 +4,7 @@ public import EtcdAPI
 /// The responses of one `StoreMember.step`: messages as ranges of one buffer, and the final
 /// statuses of streams.
 public struct ReplyBatch: Sendable {
-  public enum Item: Sendable {
+  public enum Reply: Sendable {
     /// A message of a stream, which stays open. `bytes` is a range of `buffer`.
     case message(RequestOrigin, bytes: Range<Int>)
     /// The response of a unary call, which then ends with status OK.
@@ -15,7 +15,7 @@ public struct ReplyBatch: Sendable {
     case end(RequestOrigin, EtcdStatus)
   }
 
-  public var items: [Item] = []
+  public var items: [Reply] = []
   public var buffer = ByteBuffer()
 
   public init() {}

@@ -87,7 +87,7 @@ struct SnapshotReceiver {
     if let transfer, transfer.source == peer { start(transfer.offered, from: peer, into: &output) }
   }
 
-  mutating func connected(_ peer: NodeID, into output: inout MemberOutput) {
+  mutating func handlePeerConnected(_ peer: NodeID, into output: inout MemberOutput) {
     if transfer?.source == peer { fetchNextSnapshotChunks(&output) }
   }
 
@@ -133,7 +133,7 @@ struct SnapshotReceiver {
 
   /// Adds a complete file, and fetches the next one. Returns false if the manifest cannot be
   /// decoded. The transport has verified its checksum, so it must be from another version.
-  mutating func add(
+  mutating func addReceivedFile(
     _ file: Bytes, reusing keySpace: borrowing KeySpace, checkpoint: inout Checkpointer,
     into output: inout MemberOutput
   ) -> Bool {
@@ -166,7 +166,7 @@ struct SnapshotReceiver {
     return try? (manifest, KeySpaceRestorer.segments(of: manifest.state))
   }
 
-  mutating func segmentWritten(into output: inout MemberOutput) {
+  mutating func handleSegmentWritten(into output: inout MemberOutput) {
     let wasPaused = writing.count == Self.writingMax
     // Encrypted files cannot be memory-mapped.
     if let id = writing.popFirst(), configuration.encryption.current == nil {
@@ -177,7 +177,7 @@ struct SnapshotReceiver {
 
   // MARK: - Installing
 
-  mutating func map(_ id: SegmentID, to file: any MappedFile) {
+  mutating func mapSegment(_ id: SegmentID, to file: any MappedFile) {
     if collected[id] != nil { collected[id] = .mapped(file) }
   }
 
@@ -190,7 +190,9 @@ struct SnapshotReceiver {
   mutating func beginInstalling() { isInstalling = true }
 
   /// Builds the key space of a manifest from the collected segments.
-  mutating func restore(_ manifest: CheckpointManifest, replacing keySpace: borrowing KeySpace)
+  mutating func restoreKeySpace(
+    _ manifest: CheckpointManifest, replacing keySpace: borrowing KeySpace
+  )
     throws(KVFormatError) -> KeySpace
   {
     var restoration = try KeySpaceRestorer(
@@ -205,6 +207,6 @@ struct SnapshotReceiver {
       // The state has copied the bytes.
       collected[id] = nil
     }
-    return try restoration.finish()
+    return try restoration.buildKeySpace()
   }
 }

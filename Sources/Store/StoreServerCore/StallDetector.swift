@@ -24,9 +24,9 @@ public enum StallReason: Hashable, Sendable {
 ///
 /// It counts ticks, so a suspended process does not mistake the suspension for a stall.
 struct StallDetector {
-  struct Observation {
+  struct MemberStatus {
     /// The oldest disk request that has not completed.
-    var diskRequest: DiskToken?
+    var diskRequest: DiskRequestID?
     var commitIndex: LogIndex
     var lastIndex: LogIndex
     var hasLeader: Bool
@@ -35,7 +35,7 @@ struct StallDetector {
 
   private(set) var stall: StallReason?
   private let timeoutTicks: Int
-  private var diskRequest: DiskToken?
+  private var diskRequest: DiskRequestID?
   private var diskTicks = 0
   private var commitIndex = LogIndex.zero
   private var commitTicks = 0
@@ -50,7 +50,7 @@ struct StallDetector {
 
   /// Returns true if this member is the leader and must propose an entry to test how fast the other
   /// members' disks are.
-  mutating func tick(_ member: Observation) -> Bool {
+  mutating func tick(_ member: MemberStatus) -> Bool {
     if member.diskRequest == nil || member.diskRequest != diskRequest {
       (diskRequest, diskTicks, measuredFrom, stall) = (member.diskRequest, 0, nil, nil)
     } else {

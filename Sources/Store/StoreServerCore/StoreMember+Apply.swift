@@ -63,7 +63,7 @@ extension StoreMember {
 
   /// Applies a batch. With nil, continues the batch that a long deletion interrupted.
   private mutating func apply(batch: CommandBatch?) {
-    var outcomes = AppliedOutcomes()
+    var outcomes = CommandResults()
     let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerStep)
     // Write the responses directly into the reply buffer, to avoid a copy.
     swap(&outcomes.buffer, &output.reply.buffer)
@@ -91,7 +91,7 @@ extension StoreMember {
     sendResponses(outcomes)
   }
 
-  private mutating func sendResponses(_ outcomes: AppliedOutcomes) {
+  private mutating func sendResponses(_ outcomes: CommandResults) {
     for item in outcomes.items {
       guard let write = pendingWrites.remove(item.request) else { continue }
       // This write came from the current process, so it was committed after every entry that
@@ -164,7 +164,7 @@ extension StoreMember {
     if published?.record == record { return }
     // Peers may now know this member from the attributes that this process publishes, so ignore
     // late bootstrap check responses.
-    bootstrapCheck.finish()
+    bootstrapCheck.stopChecking()
     proposeSystemWrite(.attributes, .memberAttributes, record)
   }
 
@@ -200,7 +200,7 @@ extension StoreMember {
     _ topic: SystemProposals.WriteKind, _ kind: KVCommand.Kind, _ body: Bytes,
     as identity: ClientIdentity? = nil
   ) {
-    systemProposals.record(topic, number: pendingWrites.nextNumber)
+    systemProposals.recordProposal(topic, number: pendingWrites.nextNumber)
     propose(kind, body, identity, for: .system)
   }
 }

@@ -6,9 +6,9 @@ import WAL
 
 extension StoreMember {
   /// Requests a read index from the leader, and releases the waiting requests once it is applied.
-  mutating func advanceCatchUp() {
+  mutating func continueCatchUp() {
     guard !catchUp.isComplete else { return }
-    if raft.leader != nil, catchUp.startRead() { stepRaft(.read(StartupCatchUp.context)) }
+    if raft.leader != nil, catchUp.tryStartReadIndex() { stepRaft(.read(StartupCatchUp.context)) }
     guard
       catchUp.complete(
         ifReached: applied.index, timeoutTicks: configuration.electionTicks,
@@ -51,7 +51,7 @@ extension StoreMember {
     catchUp.tick(hasLeader: raft.leader != nil)
     for read in catchUp.takeReads() {
       if read.deadline <= now.instant {
-        expire(read)
+        failTimedOutRead(read)
       } else if canServeBeforeCatchUp(read.query) {
         reads.addSerializable(read)
       } else {

@@ -15,7 +15,7 @@ extension StoreMember {
 
   mutating func continueCompaction() {
     if isCompactionDue {
-      keySpace.advanceCompaction(
+      keySpace.continueCompaction(
         bytesMax: configuration.limits.compactionBytesPerStep,
         leavesHoles: membership.commonFormat >= Self.formatWithHoles)
       if !keySpace.hasPendingCompaction { finishCompaction() }

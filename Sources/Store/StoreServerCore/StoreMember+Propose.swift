@@ -8,7 +8,7 @@ extension StoreMember {
   /// Queues a validated write for proposal.
   mutating func propose(
     _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
-    for client: PendingWrites.Client
+    for client: PendingWrites.Requester
   ) {
     let number = pendingWrites.add(client, deadline: requestDeadline)
     let command = KVCommand(
@@ -41,10 +41,10 @@ extension StoreMember {
 
   private mutating func proposeQueuedWrites() {
     while !proposalQueue.isEmpty {
-      var commands = proposalQueue.prefix(bytesMax: configuration.limits.batchBytesMax)
+      var commands = proposalQueue.oldestCommands(bytesMax: configuration.limits.batchBytesMax)
       let count = commands.count
       if commands.contains(where: { $0.kind.format > 1 }) {
-        commands = commands.compactMap { addingMembershipVerdict($0) }
+        commands = commands.compactMap { validatedForProposal($0) }
       }
       guard proposeBatch(commands) else { return }
       proposalQueue.removeFirst(count)
@@ -76,9 +76,9 @@ extension StoreMember {
 
   private mutating func forwardQueuedWrites(to leader: NodeID) {
     while !proposalQueue.isEmpty {
-      let commands = proposalQueue.prefix(bytesMax: configuration.limits.batchBytesMax)
+      let commands = proposalQueue.oldestCommands(bytesMax: configuration.limits.batchBytesMax)
       for index in commands.indices { pendingWrites.setSent(commands[index], in: raft.term) }
-      output.send(forwards.frame(commands, in: raft.term), to: leader)
+      output.send(forwards.makeForwardFrame(commands, in: raft.term), to: leader)
       proposalQueue.removeFirst(commands.count)
     }
   }
@@ -102,7 +102,7 @@ extension StoreMember {
   /// Requeues the writes of earlier terms that are not in the log, because they can never be
   /// committed.
   mutating func requeueLostWrites(before term: Term) {
-    for command in pendingWrites.reclaimLost(before: term) {
+    for command in pendingWrites.takeUnconfirmedCommands(before: term) {
       proposalQueue.add(command, at: now.instant)
     }
   }
@@ -124,20 +124,20 @@ extension StoreMember {
       proposalQueue.removeAll { $0.origin == id && $0.request < firstPending }
     }
     for read in reads.removeExpired(at: now.instant) {
-      expire(read)
+      failTimedOutRead(read)
     }
   }
 
-  mutating func expire(_ read: WaitingRead) {
+  mutating func failTimedOutRead(_ read: WaitingRead) {
     counters.readsFailed += 1
     if case .lockQueue = read.query { return failLockCall(read.origin, .timedOut) }
-    output.end(read.origin, .timedOut)
+    output.endCall(read.origin, .timedOut)
   }
 
-  mutating func endCall(_ client: PendingWrites.Client, _ status: EtcdStatus) {
+  mutating func endCall(_ client: PendingWrites.Requester, _ status: EtcdStatus) {
     switch client {
     case .unary(let origin), .memberChange(let origin, _), .authenticate(let origin, _):
-      output.end(origin, status)
+      output.endCall(origin, status)
     case .overQuota(let inner): endCall(inner, status)
     case .lock(let origin): failLockCall(origin, status)
     case .keepAlive(let origin): keepAlives.end(origin, status, into: &output)

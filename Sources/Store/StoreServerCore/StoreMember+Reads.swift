@@ -33,7 +33,7 @@ extension StoreMember {
       default: serveRead(read)
       }
     }
-    if ranges.hasWork { ranges.advance(reading: &keySpace, header: header, into: &output) }
+    if ranges.hasWork { ranges.continueRanges(reading: &keySpace, header: header, into: &output) }
   }
 
   /// Serves a single-key or count-only range immediately, and any other range in slices.
@@ -53,9 +53,9 @@ extension StoreMember {
         request, identity: read.identity, header: header, into: &response)
       output.reply.buffer.write(bytes: response.take(), field: 1)
       output.reply.items.append(.message(read.origin, bytes: start..<output.reply.buffer.count))
-      output.end(read.origin, .ok)
+      output.endCall(read.origin, .ok)
     } catch {
-      output.end(read.origin, error.status)
+      output.endCall(read.origin, error.status)
     }
   }
 
@@ -80,7 +80,7 @@ extension StoreMember {
       case .alarms(let request):
         // Fail during a stall, because `etcdctl endpoint health` relies on that: etcd lists alarms
         // through its Raft log.
-        if let stall = stalls.stall { return output.end(read.origin, stall.status) }
+        if let stall = stalls.stall { return output.endCall(read.origin, stall.status) }
         try keySpace.writeAlarmResponse(
           request, adding: peerAlarms, identity: read.identity, header: header,
           into: &output.reply.buffer)
@@ -95,7 +95,7 @@ extension StoreMember {
       case .hash:
         return hashes.add(try keySpace.startHash(identity: read.identity), for: read.origin)
       case .backup:
-        guard !backups.isFull else { return output.end(read.origin, .tooManyRequests) }
+        guard !backups.isFull else { return output.endCall(read.origin, .tooManyRequests) }
         return backups.add(try keySpace.startBackup(identity: read.identity), for: read.origin)
       case .auth(let query):
         try keySpace.writeAuthResponse(
@@ -104,7 +104,7 @@ extension StoreMember {
       case .password(let job): return try startPasswordHashing(job, for: read)
       case .downgrade(let request):
         try keySpace.authorize(.administrator, read.identity)
-        return output.end(read.origin, request.errorStatus)
+        return output.endCall(read.origin, request.errorStatus)
       case .status:
         if keySpace.isAuthEnabled { try keySpace.authorize(.authenticated, read.identity) }
         statusResponse(header).encode(into: &output.reply.buffer)
@@ -115,7 +115,7 @@ extension StoreMember {
       output.respond(to: read.origin, from: start)
     } catch {
       output.reply.buffer.truncate(to: start)
-      output.end(read.origin, error.status)
+      output.endCall(read.origin, error.status)
     }
   }
 

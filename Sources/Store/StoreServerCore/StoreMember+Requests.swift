@@ -13,13 +13,13 @@ extension StoreMember {
       // As in etcd, a watch continues after the client has sent its last request.
       if method == .leaseKeepAlive { keepAlives.halfClose(origin, into: &output) }
     case .closed(let origin):
-      keepAlives.abandon(origin)
+      keepAlives.removeStream(origin)
       catchUp.dropWatches(of: origin)
       closeWatches(origin)
       if !lockCalls.isEmpty { abandonLockCall(origin) }
-      if ranges.count > 0 { ranges.abandon(origin, in: &keySpace) }
-      hashes.abandon(origin)
-      backups.abandon(origin)
+      if ranges.count > 0 { ranges.cancelRange(origin, in: &keySpace) }
+      hashes.cancelHash(origin)
+      backups.cancelBackup(origin)
     case .congested(let origin): setCongested(origin, true)
     case .writable(let origin): setCongested(origin, false)
     }
@@ -59,7 +59,7 @@ extension StoreMember {
   ) {
     if method == .watch { return endWatches(origin, status) }
     if method == .leaseKeepAlive { return keepAlives.end(origin, status, into: &output) }
-    output.end(origin, status)
+    output.endCall(origin, status)
   }
 
   private mutating func dispatchRequest(

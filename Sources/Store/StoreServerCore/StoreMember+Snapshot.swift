@@ -8,7 +8,8 @@ extension StoreMember {
   mutating func serveSnapshotFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID)
   {
     guard
-      let content = checkpoint.serve(file, of: snapshot, from: keySpace, applied: applied.index),
+      let content = checkpoint.fileForPeer(
+        file, of: snapshot, from: keySpace, applied: applied.index),
       offset < UInt64(content.count)
     else { return output.send(.snapshotExpired(snapshot: snapshot), to: peer) }
     let index = checkpoint.stored.snapshot.last.index
@@ -21,13 +22,14 @@ extension StoreMember {
 
   mutating func receiveChunk(_ chunk: SnapshotChunk, from peer: NodeID) {
     guard let file = snapshots.receive(chunk, from: peer, into: &output) else { return }
-    let isValid = snapshots.add(file, reusing: keySpace, checkpoint: &checkpoint, into: &output)
+    let isValid = snapshots.addReceivedFile(
+      file, reusing: keySpace, checkpoint: &checkpoint, into: &output)
     if isValid { installSnapshot() } else { rejectSnapshot() }
   }
 
   /// Replaces the memory of a received segment with its file. The installation verifies the file.
   public mutating func mapReceivedSegment(_ id: SegmentID, to file: any MappedFile) {
-    snapshots.map(id, to: file)
+    snapshots.mapSegment(id, to: file)
   }
 
   /// Writes the manifest, once all segment files and any checkpoint in progress are written.
@@ -55,7 +57,7 @@ extension StoreMember {
       stored = StoredCheckpoint(
         snapshot: snapshot, manifest: peerManifest.encoded(),
         segments: try KeySpaceRestorer.segments(of: manifest.state))
-      installed = try snapshots.restore(manifest, replacing: keySpace)
+      installed = try snapshots.restoreKeySpace(manifest, replacing: keySpace)
     } catch {
       guard case .wrongSegment(let id) = error, snapshots.isMapped(id) else {
         return output.stop(.undecodable(snapshot.last.index))
@@ -83,7 +85,7 @@ extension StoreMember {
     membership.isChanged = true
     log.reset(to: snapshot.last)
     setCurrentCheckpoint(stored)
-    checkpoint.measureLogGrowth(from: log.flushedBytes)
+    checkpoint.resetLogGrowthBaseline(from: log.flushedBytes)
     stepRaft(.snapshotInstalled(snapshot))
     output.report(.snapshotInstalled(snapshot.last.index))
   }

@@ -5,7 +5,7 @@ extension StoreMember {
   mutating func detectStalls() {
     let before = stalls.stall
     let needsEntry = stalls.tick(
-      StallDetector.Observation(
+      StallDetector.MemberStatus(
         diskRequest: output.oldestSubmission, commitIndex: raft.commitIndex,
         lastIndex: raft.lastIndex, hasLeader: raft.leader != nil, isLeader: raft.role == .leader))
     if needsEntry { _ = proposeBatch([]) }

@@ -37,7 +37,7 @@ extension StoreMember {
   mutating func endWatches(_ origin: RequestOrigin, _ status: EtcdStatus) {
     catchUp.dropWatches(of: origin)
     closeWatches(origin)
-    output.end(origin, status)
+    output.endCall(origin, status)
   }
 
   /// Sends events to watchers, up to `MemberLimits.watchBytesPerStep`.

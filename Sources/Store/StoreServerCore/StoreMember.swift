@@ -55,8 +55,8 @@ public struct StoreMember: ~Copyable, Core {
   // Reads and streams.
   var reads = ReadQueue()
   var ranges: RangeReadsInProgress
-  var backups = OpenBackups()
-  var hashes = OpenHashes()
+  var backups = BackupsInProgress()
+  var hashes = HashRequestsInProgress()
   var watchStreams = WatchStreams()
   var keepAlives = KeepAliveStreams()
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
@@ -72,7 +72,7 @@ public struct StoreMember: ~Copyable, Core {
   var checkpoint: Checkpointer
   var snapshots: SnapshotReceiver
   private var raftFrames = RaftFrameEncoder()
-  private var heldMessages = HeldMessages()
+  private var heldMessages = MessagesAwaitingPersist()
   /// The entry of the last `AppliedEntryMark` that was emitted.
   private var lastMarked = EntryID.zero
 
@@ -116,7 +116,7 @@ public struct StoreMember: ~Copyable, Core {
     case .connected(let peer):
       exchangeWatermarks(with: peer)
       sendMemberList(to: peer)
-      snapshots.connected(peer, into: &output)
+      snapshots.handlePeerConnected(peer, into: &output)
       campaignDuringStartup()
     case .disconnected(let peer):
       membership.liveness.recordDisconnect(peer)
@@ -158,21 +158,22 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   private mutating func tick() {
-    membership.liveness.update(raft.progress, at: now.instant)
+    membership.liveness.recordActivePeers(raft.progress, at: now.instant)
     // No event signals that a learner has caught up or a peer is back, so check at every tick.
     if membership.memberList.version > 0 { membership.isChanged = true }
     stepRaft(.tick)
     campaignDuringStartup()
     isExpiryDue = true
-    backups.expire(at: now.instant, into: &output)
+    backups.endTimedOutBackups(at: now.instant, into: &output)
     proposalQueue.requeueDeferred(at: now.instant)
     retryWritesAwaitingFormatCheck()
     detectStalls()
     tickCatchUp()
     proposeMaintenanceWrites()
     tickSnapshotTransfer()
-    if raft.durableIndex > .zero { bootstrapCheck.finish() }
-    bootstrapCheck.query(membership.memberList.members, except: configuration.id, into: &output)
+    if raft.durableIndex > .zero { bootstrapCheck.stopChecking() }
+    bootstrapCheck.queryPeers(
+      membership.memberList.members, except: configuration.id, into: &output)
     tickHashCheck()
     tickRollbackDetector()
   }
@@ -187,7 +188,7 @@ public struct StoreMember: ~Copyable, Core {
     // Expire after applying, so that a write that commits just at its deadline gets its result.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
-    if !keySpace.isApplying { advanceCatchUp() }
+    if !keySpace.isApplying { continueCatchUp() }
     emitAppliedMark()
     updateMembershipState()
     proposeOrForwardWrites()
@@ -196,7 +197,7 @@ public struct StoreMember: ~Copyable, Core {
     // During a long deletion the key space is not read, but Raft keeps running so that the leader
     // keeps its leadership.
     let queued = (pendingWrites.nextNumber, reads.addedCount)
-    if !keySpace.isApplying { advanceKeySpaceWork() }
+    if !keySpace.isApplying { continueIncrementalReads() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
     output.flushReply()
     raftFrames.clearCache()
@@ -204,12 +205,13 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   /// Does a limited amount of each kind of work that reads the key space.
-  private mutating func advanceKeySpaceWork() {
+  private mutating func continueIncrementalReads() {
     serveReads()
-    hashes.advance(bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
-    backups.advance(storageVersion: configuration.storageVersion, into: &output)
+    hashes.continueHashing(
+      bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
+    backups.sendNextChunk(storageVersion: configuration.storageVersion, into: &output)
     continueCompaction()
-    advanceCheckpoint()
+    startOrContinueCheckpoint()
     deliverWatchEvents()
   }
 
@@ -225,7 +227,7 @@ public struct StoreMember: ~Copyable, Core {
     for effect in raftEffects {
       switch effect {
       case .persist(let request):
-        heldMessages.persistRequested(request.sequence)
+        heldMessages.recordPersistRequested(request.sequence)
         log.append(
           PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
@@ -258,7 +260,7 @@ public struct StoreMember: ~Copyable, Core {
 
   private mutating func handleRoleChange(_ change: RoleChange) {
     output.report(.roleChanged(change))
-    counters.observe(leader: change.leader)
+    counters.countLeaderChange(leader: change.leader)
     clusterClock = nil
     if configuration.wal.plantedBug.is(.writeProposedAgain) {
       requeueLostWrites(before: change.term)
@@ -296,11 +298,11 @@ public struct StoreMember: ~Copyable, Core {
       }
       stepRaft(.received(message))
     case .forward(let incarnation, let number, let term, let commands):
-      guard forwards.accept(peer, incarnation: incarnation, number: number) else { return }
+      guard forwards.recordIfNew(peer, incarnation: incarnation, number: number) else { return }
       handleForwardedWrites(commands, from: peer, in: term)
     case .forwardRejected(let term, let requests):
       for request in requests {
-        if let command = pendingWrites.reclaimRejected(request, in: term) {
+        if let command = pendingWrites.takeRejectedCommand(request, in: term) {
           proposalQueue.deferUntilTick(command)
         }
       }
@@ -320,7 +322,8 @@ public struct StoreMember: ~Copyable, Core {
     case .memberList(let memberList): adoptMemberList(from: memberList)
     case .watermarks(let watermark, let startup, let own):
       clearAlarm(forDamaged: peer)
-      let reason = rollbackDetector.receive(watermark, startup: startup, own: own, from: peer)
+      let reason = rollbackDetector.receiveWatermark(
+        watermark, startup: startup, own: own, from: peer)
       if let reason { output.stop(bootstrapCheck.hasEmptyLog ? .alreadyBootstrapped : reason) }
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
@@ -358,12 +361,12 @@ public struct StoreMember: ~Copyable, Core {
     if let operations = log.prepareSpareSegment() { output.submit(operations, .spare) }
   }
 
-  private mutating func handleDiskCompletion(_ token: DiskToken) {
+  private mutating func handleDiskCompletion(_ token: DiskRequestID) {
     switch output.completeSubmission(token) {
     case .log:
       rollbackDetector.recordDurable(log.hardState.term)
       if let sequence = log.recordFlushCompleted() {
-        heldMessages.persistCompleted(sequence, into: &output)
+        heldMessages.handlePersistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))
       }
     case .spare:
@@ -371,7 +374,7 @@ public struct StoreMember: ~Copyable, Core {
       prepareSpareLogSegment()
     case .checkpoint: handleCheckpointWrite()
     case .snapshotSegment:
-      snapshots.segmentWritten(into: &output)
+      snapshots.handleSegmentWritten(into: &output)
       installSnapshot()
     case .snapshotManifest: handleSnapshotManifestWritten()
     case .housekeeping: break

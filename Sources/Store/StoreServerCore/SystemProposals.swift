@@ -11,7 +11,7 @@ struct SystemProposals {
   private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
   var ticksWithoutRoles = 0
 
-  mutating func record(_ kind: WriteKind, number: UInt64) {
+  mutating func recordProposal(_ kind: WriteKind, number: UInt64) {
     numbers[kind.rawValue] = number
   }
 

@@ -340,9 +340,9 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// The durable part of each file of the log.
-  public var extents: [WALExtent] {
+  public var extents: [DurableWALRange] {
     segments.filter { $0.generation <= durable.generation }.map { segment in
-      WALExtent(
+      DurableWALRange(
         file: WALSegment.segmentFilePath(segment.generation, in: configuration.directory),
         end: WALPosition(generation: segment.generation, offset: segment.durableBytes), salt: salt)
     }

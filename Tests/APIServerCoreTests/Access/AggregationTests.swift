@@ -68,7 +68,7 @@ import Testing
 
   private func delegated(
     _ path: String, user: ClientCertificate? = .administrator, fields: HeaderFields = [:]
-  ) -> ExtensionCall? {
+  ) -> ExtensionServerRequest? {
     let id = harness.begin("GET", path, user: user, fields: fields)
     return harness.server.delegated[id]
   }

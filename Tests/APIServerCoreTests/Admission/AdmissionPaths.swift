@@ -139,8 +139,8 @@ struct AdmissionCluster {
   mutating func commit(_ intent: WriteIntent, in view: ClusterView) -> AdmissionOutcome? {
     var registry = ObjectRegistry(writer: "replicaset-controller")
     registry.hasServiceAccounts = true
-    do throws(Rejection) {
-      return send(try registry.transaction(for: Step([intent]), in: view, context: &context))
+    do throws(WriteRejection) {
+      return send(try registry.transaction(for: WriteStep([intent]), in: view, context: &context))
     } catch {
       return Self.outcome(error)
     }
@@ -193,7 +193,7 @@ struct AdmissionCluster {
     return .rejected(code: 409, reason: "Compare", message: "\(txnResponse)")
   }
 
-  private static func outcome(_ rejection: Rejection) -> AdmissionOutcome {
+  private static func outcome(_ rejection: WriteRejection) -> AdmissionOutcome {
     .rejected(code: rejection.code, reason: rejection.reason, message: rejection.message)
   }
 

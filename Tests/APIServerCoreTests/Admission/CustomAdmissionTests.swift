@@ -144,8 +144,10 @@ import Testing
     ]
     let named: JSONValue = ["group": "e.example", "version": "v1", "kind": "Hk"]
     for intent in intents {
-      let step = DelegatedStep(Step([intent]), of: ObjectRegistry(writer: "w"), manager: nil)
-      let response = scenario.send("POST", DelegatedStep.path, try? JSONValue(parsing: step.body))
+      let step = DelegatedAdmissionRequest(
+        WriteStep([intent]), of: ObjectRegistry(writer: "w"), manager: nil)
+      let response = scenario.send(
+        "POST", DelegatedAdmissionRequest.path, try? JSONValue(parsing: step.body))
       #expect(response.json["writes"]?.array?.count == 1, "\(response.body)")
       #expect(scenario.calls.map { $0.request["kind"] } == [named])
     }

@@ -7,8 +7,8 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `The label index` {
-  private func scope(_ selector: String, in namespace: String? = nil) throws -> ObjectScope {
-    ObjectScope(
+  private func scope(_ selector: String, in namespace: String? = nil) throws -> ListWatchScope {
+    ListWatchScope(
       .configMap, namespace: namespace, ObjectSelector(labels: try LabelSelector(parsing: selector))
     )
   }
@@ -30,7 +30,7 @@ import Testing
     let scopes = try [scope("app=a1"), scope("app=a2", in: "w"), scope("app in (a3,a4,none)")]
     for round in 2..<Int64(14) {
       #expect(index.isDue == (index.candidates(of: scopes[0]) == nil))
-      index.indexNextSlice(from: view)
+      index.indexNextBatch(from: view)
       for _ in 0..<300 {
         let new = object(random.randomBelow(2200), value(), revision: round)
         let isGone = random.randomBelow(5) == 0

@@ -6,19 +6,19 @@ import Testing
   /// Runs iterations in which each request has unlimited work. Returns the request that got each
   /// slice.
   private func runIterations(
-    _ count: Int, _ claims: [FairWorkScheduler.ChargeTarget], _ sharing: inout FairWorkScheduler
+    _ count: Int, _ claims: [FairWorkScheduler.FlowIdentity], _ sharing: inout FairWorkScheduler
   ) -> [Int] {
     (0..<count).compactMap { _ in
       sharing.beginIteration()
       guard let id = sharing.nextRequest() else { return nil }
       sharing.enqueue(id, claims[Int(id.number)])
-      sharing.charge(FairWorkScheduler.sliceCost, to: claims[Int(id.number)])
+      sharing.chargeCost(FairWorkScheduler.sliceCost, to: claims[Int(id.number)])
       #expect(sharing.nextRequest() == nil)
       return Int(id.number)
     }
   }
 
-  private func sharing(_ claims: some Sequence<FairWorkScheduler.ChargeTarget>) -> FairWorkScheduler
+  private func sharing(_ claims: some Sequence<FairWorkScheduler.FlowIdentity>) -> FairWorkScheduler
   {
     var sharing = FairWorkScheduler()
     for (number, claim) in claims.enumerated() { sharing.enqueue(RequestID(UInt64(number)), claim) }
@@ -26,7 +26,7 @@ import Testing
   }
 
   @Test func `levels get slices in proportion to their shares, regardless of request count`() {
-    let many = FairWorkScheduler.ChargeTarget(level: "many", weight: 10, flow: 0)
+    let many = FairWorkScheduler.FlowIdentity(level: "many", weight: 10, flow: 0)
     let claims = [.init(level: "one", weight: 30, flow: 0)] + Array(repeating: many, count: 99)
     var sharing = sharing(claims)
     #expect((299...301).contains(runIterations(400, claims, &sharing).count { $0 == 0 }))
@@ -34,7 +34,7 @@ import Testing
 
   @Test func `flows in a level and requests in a flow are served round-robin`() {
     let claims = [1, 1, 1, 2].map {
-      FairWorkScheduler.ChargeTarget(level: "l", weight: 1, flow: $0)
+      FairWorkScheduler.FlowIdentity(level: "l", weight: 1, flow: $0)
     }
     var sharing = sharing(claims)
     #expect(runIterations(8, claims, &sharing) == [0, 3, 1, 3, 2, 3, 0, 3])
@@ -42,7 +42,7 @@ import Testing
 
   @Test func `a level that was idle is served next but gets no credit for its idle time`() {
     let claims = ["busy", "idle"].map {
-      FairWorkScheduler.ChargeTarget(level: $0, weight: 10, flow: 0)
+      FairWorkScheduler.FlowIdentity(level: $0, weight: 10, flow: 0)
     }
     var sharing = sharing(claims.prefix(1))
     _ = runIterations(1000, claims, &sharing)

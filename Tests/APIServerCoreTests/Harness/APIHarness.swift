@@ -140,8 +140,8 @@ final class APIHarnessServer {
   private(set) var ended: Set<RequestID> = []
   /// The responses that were aborted.
   private(set) var aborted: Set<RequestID> = []
-  private(set) var forwarded: [RequestID: AgentRequest] = [:]
-  private(set) var delegated: [RequestID: ExtensionCall] = [:]
+  private(set) var forwarded: [RequestID: NodeAgentRequest] = [:]
+  private(set) var delegated: [RequestID: ExtensionServerRequest] = [:]
   private(set) var pageRequests: [RequestID: DashboardRequest] = [:]
   private(set) var addedFields: [RequestID: HeaderFields] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]

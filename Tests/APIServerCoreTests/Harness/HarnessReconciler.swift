@@ -11,7 +11,7 @@ import Testing
 /// declares, and reconciles only the keys that changes and its own timers enqueue.
 final class HarnessReconciler {
   /// The metrics API's response to every query.
-  var usage = UsageResponse.Outcome.measured([])
+  var usage = PodMetricsResponse.Outcome.measured([])
   private let harness: APIHarness
   private let reconciler: any Reconciler
   private var view = ClusterView()
@@ -59,7 +59,7 @@ final class HarnessReconciler {
     context.savedState = memories[key]
     var plan = reconciler.reconcile(key, in: view, context: &context)
     if let query = plan.usageRequest {
-      context.usage = UsageResponse(to: query, usage, received: context.now)
+      context.usage = PodMetricsResponse(to: query, usage, received: context.now)
       plan = reconciler.reconcile(key, in: view, context: &context)
     }
     memories[key] = context.savedState

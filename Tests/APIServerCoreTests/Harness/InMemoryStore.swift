@@ -83,7 +83,7 @@ final class InMemoryStore {
     } catch {
       preconditionFailure("not compacted: \(error)")
     }
-    while space.isCompacting { space.advanceCompaction(bytesMax: 1 << 20) }
+    while space.isCompacting { space.continueCompaction(bytesMax: 1 << 20) }
   }
 
   /// Advances the clock and expires the leases that are due.
@@ -107,8 +107,8 @@ final class InMemoryStore {
   }
 
   @discardableResult
-  private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
-    var outcomes = AppliedOutcomes()
+  private func apply(_ commands: [KVCommand]) -> CommandResults {
+    var outcomes = CommandResults()
     let batch = CommandBatch(
       clusterMilliseconds: milliseconds, wallTime: WallTime(milliseconds: 5), commands: commands)
     space.apply(batch, respondingTo: Self.member, header: Self.header, into: &outcomes)

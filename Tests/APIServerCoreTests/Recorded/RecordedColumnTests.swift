@@ -97,7 +97,7 @@ import Testing
   private func put(
     _ input: JSONValue, of table: Table, _ plural: String, in harness: APIHarness
   ) throws {
-    let kind = try #require(Kind.stored(plural: plural))
+    let kind = try #require(Kind.storedKind(plural: plural))
     let name = try #require(input["name"]?.string)
     let now = harness.moment.wall
     let row = try #require(table.rows.first { $0[table.nameColumn] == input["cell"] })

@@ -15,7 +15,7 @@ import Testing
 
   @Test func `an unmounted file system is detected from the previous backup's mount point`() {
     var schedule = BackupSchedule(
-      BackupRecord(host: "c1", interval: nil, since: WallTime(milliseconds: 0)))
+      HostBackupStatus(host: "c1", interval: nil, since: WallTime(milliseconds: 0)))
     let missing = [("/", "/a/b"), ("/a", "/a/b"), ("/", "/a/b"), ("/a", "/a/b"), ("/", "/c")].map {
       schedule = BackupSchedule(schedule.json) ?? schedule
       return schedule.observeMountPoint($0, of: $1)

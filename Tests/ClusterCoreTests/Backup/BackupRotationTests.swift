@@ -18,7 +18,7 @@ import Testing
       $0.second < $1.second
     }
     var schedules = (0..<3).map {
-      BackupSchedule(BackupRecord(host: "c\($0)", interval: nil, since: Self.time(seconds: 0)))
+      BackupSchedule(HostBackupStatus(host: "c\($0)", interval: nil, since: Self.time(seconds: 0)))
     }
     var (turn, completed, isLost): (VolumeBackupRun?, [(host: Int, second: Int)], Bool) = (
       nil, [], false

@@ -9,7 +9,7 @@ private func time(minutes: Int64) -> WallTime {
 
 @Suite struct `The backup schedule` {
   private var schedule = BackupSchedule(
-    BackupRecord(host: "c1", interval: .seconds(43_200), since: time(minutes: 0)))
+    HostBackupStatus(host: "c1", interval: .seconds(43_200), since: time(minutes: 0)))
   private var settings = BackupSettings()
 
   /// Every decision starts from the saved form, as it does in a new process.
@@ -95,7 +95,8 @@ private func time(minutes: Int64) -> WallTime {
     settings.passphrase = Bytes([0, 0xFF])
     settings.s3 = .init(
       location: try #require(S3Location("s3://bucket/a/")),
-      access: S3Access(endpoint: "e", region: "r", accessKeyID: "i", secretAccessKey: "s"))
+      access: S3ConnectionSettings(
+        endpoint: "e", region: "r", accessKeyID: "i", secretAccessKey: "s"))
     #expect(BackupSettings(settings.json) == settings)
     for field in ["enabled", "intervalSeconds", "retention", "volumes", "passphraseHex", "s3"] {
       var object = try #require(settings.json.object)
@@ -150,7 +151,8 @@ private func time(minutes: Int64) -> WallTime {
   {
     var (random, settings) = (PRNG(seed: seed), BackupSettings())
     settings.retention = 1 + random.randomBelow(3)
-    var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
+    var schedule = BackupSchedule(
+      HostBackupStatus(host: "c1", interval: nil, since: time(minutes: 0)))
     var (files, lastCopies) = (Set<String>(), [String: String]())
     for step in Int64(0)..<40 {
       let missing = ["a", "b", "c"].filter { _ in step > 0 && random.randomBelow(4) > 0 }
@@ -172,7 +174,8 @@ private func time(minutes: Int64) -> WallTime {
     var settings = BackupSettings()
     (settings.retention, settings.dailyRetention, settings.weeklyRetention) = (2, 3, 3)
     #expect(BackupSettings(settings.json) == settings)
-    var schedule = BackupSchedule(BackupRecord(host: "c1", interval: nil, since: time(minutes: 0)))
+    var schedule = BackupSchedule(
+      HostBackupStatus(host: "c1", interval: nil, since: time(minutes: 0)))
     var files: Set<String> = []
     // The last backup is on Saturday, 31 January.
     for newest in (Int64(-80)...0).map({ name($0 * 720) }) {

@@ -13,21 +13,22 @@ private func time(_ seconds: Int64) -> WallTime {
   ) {
     var conflict = RestoreConflict()
     let restore = RestoreConflict.restoreTime(age: Int64(age), now: time(0))
-    conflict.recordServing(uptime: .seconds(uptime), restore: restore, now: time(0))
-    #expect(RestoreConflict(conflict.json).hasServed(since: restore) == keepsRunning)
+    conflict.recordClusterServing(uptime: .seconds(uptime), restore: restore, now: time(0))
+    #expect(RestoreConflict(conflict.json).wasClusterServing(since: restore) == keepsRunning)
   }
 
   @Test func `the flag --ignore-restore applies only to earlier restores`() {
     var conflict = RestoreConflict()
     conflict.ignoreRestore(now: time(0))
-    #expect(conflict.hasServed(since: time(-5)) && !conflict.hasServed(since: time(5)))
+    #expect(
+      conflict.wasClusterServing(since: time(-5)) && !conflict.wasClusterServing(since: time(5)))
   }
 
   @Test(arguments: [nil, -1, .min, .max] as [Int64?])
   func `the original cluster does not stop for a restore of unknown age`(age: Int64?) {
     var conflict = RestoreConflict()
     conflict.lastServed = time(-86_400)
-    #expect(conflict.hasServed(since: RestoreConflict.restoreTime(age: age, now: time(0))))
+    #expect(conflict.wasClusterServing(since: RestoreConflict.restoreTime(age: age, now: time(0))))
   }
 
   @Test func `a duplicate cluster from a restore is reported until it has stopped`() {

@@ -9,7 +9,7 @@ private func later(_ seconds: Int64) -> WallTime {
 }
 
 @Suite struct `The restore plan` {
-  private var observed = RestoreObservation(
+  private var observed = RestoreObservedState(
     manifest: BackupManifest(
       version: "0.1.6", created: created, cluster: "a", host: "c1", directory: "/d", revision: 7),
     now: later(60))
@@ -95,8 +95,8 @@ private func later(_ seconds: Int64) -> WallTime {
     host("c1", 1, .all), host("c2", 2, .all), host("api", 3, .controlPlane), host("n1", 4, .node),
   ])
 
-  private var history: HostHistory {
-    var history = HostHistory()
+  private var history: HostMembershipHistory {
+    var history = HostMembershipHistory()
     history.recordHosts(stored, removed: [])
     return history
   }
@@ -114,7 +114,7 @@ private func later(_ seconds: Int64) -> WallTime {
     let hosts = try RestoredHosts(new: Self.host("x", 1, .all), history: history, podRange: range)
     #expect(hosts.localHost.podRangeIndex == 255)
     #expect(hosts.history.removed == ["c1", "c2", "api"])
-    #expect(hosts.records(replacing: stored) == [hosts.localHost])
+    #expect(hosts.hostRecordsToWrite(replacing: stored) == [hosts.localHost])
   }
 
   @Test func `a new host with an old name takes over its pod range and Node`() throws {
@@ -138,7 +138,7 @@ private func later(_ seconds: Int64) -> WallTime {
     var history = history
     history.recordHosts(HostList([Self.host("c3", 5, .all)]), removed: [])
     let hosts = try RestoredHosts(existing: stored["c1"]!, history: history, removesServers: false)
-    let records = hosts.records(replacing: stored)
+    let records = hosts.hostRecordsToWrite(replacing: stored)
     #expect(hosts.history.removed.isEmpty)
     #expect(records.map(\.name) == ["c2", "c3"] && !records.contains(where: \.isServing))
   }

@@ -7,7 +7,7 @@ import Testing
   private func authorization(_ request: S3Request, secret: String = "secret", token: String? = nil)
     -> String?
   {
-    var access = S3Access(
+    var access = S3ConnectionSettings(
       endpoint: "", region: "eu-west-1", accessKeyID: "id", secretAccessKey: secret)
     access.sessionToken = token
     let now = WallTime(milliseconds: 1_769_860_800_000)

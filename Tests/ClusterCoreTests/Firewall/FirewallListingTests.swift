@@ -6,7 +6,7 @@ import Testing
   let rules: [FirewallRule]
 
   init() throws {
-    var traffic = ClusterTraffic()
+    var traffic = RequiredFirewallTraffic()
     traffic.interfaces = ["vethkp*"]
     traffic.podPorts = Array(1...16)
     traffic.networks = [

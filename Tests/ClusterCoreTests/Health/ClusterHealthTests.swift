@@ -150,34 +150,34 @@ extension HealthSnapshot {
 
   @Test mutating func `a backup is too old after two intervals, unless its host just started`() {
     let day = Duration.seconds(86_400)
-    snapshot.backups = [BackupRecord(host: "c2", interval: day, since: time(days: -2))]
+    snapshot.backups = [HostBackupStatus(host: "c2", interval: day, since: time(days: -2))]
     #expect(snapshot.ids == [])
-    snapshot.backups = [BackupRecord(host: "c2", interval: nil, since: time(days: -9))]
+    snapshot.backups = [HostBackupStatus(host: "c2", interval: nil, since: time(days: -9))]
     #expect(snapshot.ids == [])
-    snapshot.backups = [BackupRecord(host: "removed", interval: day, since: time(days: -9))]
+    snapshot.backups = [HostBackupStatus(host: "removed", interval: day, since: time(days: -9))]
     #expect(snapshot.ids == [])
-    snapshot.backups = [BackupRecord(host: "c2", interval: day, since: time(days: -3))]
+    snapshot.backups = [HostBackupStatus(host: "c2", interval: day, since: time(days: -3))]
     #expect(snapshot.ids == ["BackupTooOld"])
     snapshot.edit(1) { $0.uptimeSeconds = 5 }
     #expect(snapshot.ids == [])
   }
 
   @Test mutating func `an unencrypted backup is reported if any member encrypts`() {
-    var record = BackupRecord(host: "c1", interval: .seconds(86_400), since: now)
+    var record = HostBackupStatus(host: "c1", interval: .seconds(86_400), since: now)
     record.lastSuccess = .init(time: now, location: "/b", sizeBytes: 1, isEncrypted: false)
-    snapshot.backups = BackupRecord(record.json).map { [$0] }
+    snapshot.backups = HostBackupStatus(record.json).map { [$0] }
     #expect(snapshot.ids == [])
     snapshot.edit(1) { $0.encryptsStore = true }
     #expect(snapshot.ids == ["BackupNotEncrypted"])
   }
 
   @Test mutating func `a backup without some volumes is reported until a complete one follows`() {
-    func record(_ host: String, days: Int64, omitted: Int) -> BackupRecord? {
-      var record = BackupRecord(host: host, interval: .seconds(86_400), since: time(days: -1))
+    func record(_ host: String, days: Int64, omitted: Int) -> HostBackupStatus? {
+      var record = HostBackupStatus(host: host, interval: .seconds(86_400), since: time(days: -1))
       record.lastSuccess = .init(
         time: time(days: days), location: "/b", sizeBytes: 1,
         omittedVolumes: OmittedVolumes(claims: (0..<omitted).map { "shop/db-\($0)" }))
-      return BackupRecord(record.json)
+      return HostBackupStatus(record.json)
     }
     snapshot.backups = [record("c1", days: -1, omitted: 12)].compactMap(\.self)
     let health = ClusterHealth(snapshot)

@@ -41,7 +41,7 @@ private func time(_ seconds: Int) -> Instant {
 
 @Suite struct `The standby of an add-on` {
   @Test func `the first live host runs an add-on while its host is down, and briefly after`() {
-    var decisions = ["b": StandbyDecider(), "c": StandbyDecider()]
+    var decisions = ["b": AddOnFailoverDecider(), "c": AddOnFailoverDecider()]
     var running: Set<String> = []
     for second in stride(from: 0, through: 200, by: 10) {
       let live: Set<String> = (10..<100).contains(second) ? ["b", "c"] : ["a", "b", "c"]

@@ -69,12 +69,12 @@ import Testing
   @Test mutating func `a reboot is refused for lost quorum, but not for a full volume`() throws {
     let host = Host(name: "c1", address: try #require(IPv4Address("192.0.2.1")), roles: .all)
     report(.volumeFull, about: "persistentvolumeclaim/a/b", on: 0)
-    let check = RebootCheck(status: ClusterHealth(snapshot).json)
-    #expect(check.degradation == nil && check.lostService(without: host) == nil)
-    let small = RebootCheck(status: ClusterHealth(healthy(controlHosts: 2)).json)
-    #expect(small.lostService(without: host) == "the store has no quorum")
+    let check = RebootSafetyCheck(status: ClusterHealth(snapshot).json)
+    #expect(check.degradation == nil && check.outageReason(without: host) == nil)
+    let small = RebootSafetyCheck(status: ClusterHealth(healthy(controlHosts: 2)).json)
+    #expect(small.outageReason(without: host) == "the store has no quorum")
     snapshot.powerOff(3)
-    #expect(RebootCheck(status: ClusterHealth(snapshot).json).degradation != nil)
-    #expect(RebootCheck(status: .null).degradation != nil)
+    #expect(RebootSafetyCheck(status: ClusterHealth(snapshot).json).degradation != nil)
+    #expect(RebootSafetyCheck(status: .null).degradation != nil)
   }
 }

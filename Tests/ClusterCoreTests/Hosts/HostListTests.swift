@@ -13,7 +13,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
 
   private func admit(_ joiningHost: Host, to list: HostList) throws(HostList.Rejection) -> Host {
-    try list.admittedRecord(
+    try list.recordForJoiningHost(
       joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
   }
 
@@ -40,7 +40,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 
   @Test func `a host can be replaced only once, with a token for that host`() throws {
     func replace(in list: HostList, as uid: String, token name: String?) throws -> Host {
-      try list.admittedRecord(
+      try list.recordForJoiningHost(
         host("h2", 3), as: uid, podRange: range, apiAddress: nil,
         replacing: name.map { .init(name: $0, uid: "new") }, hasNode: true)
     }
@@ -113,9 +113,9 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test func `a join token consists of random bytes and a prefix of the CA fingerprint`() {
     let fingerprint = String(repeating: "ab", count: 32)
     let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
-    #expect("\(token)" == text && token.matchesPin(fingerprint: fingerprint))
+    #expect("\(token)" == text && token.matchesPinnedCA(fingerprint: fingerprint))
     #expect(
-      !token.matchesPin(
+      !token.matchesPinnedCA(
         fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
   }
 
@@ -131,20 +131,21 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   }
 
   @Test func `a join token grants only its roles, requires its secret, and expires`() {
-    let grant = JoinTokenGrant(
+    let grant = JoinTokenRecord(
       digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
     #expect(grant.rejectionReason(to: .node, digest: "d", at: before) == nil)
     #expect(
-      grant.rejectionReason(to: .node, digest: "d", at: end) == JoinTokenGrant.unknownTokenMessage)
+      grant.rejectionReason(to: .node, digest: "d", at: end) == JoinTokenRecord.unknownTokenMessage)
     #expect(
-      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinTokenGrant.unknownTokenMessage
+      grant.rejectionReason(to: .all, digest: "e", at: before)
+        == JoinTokenRecord.unknownTokenMessage
     )
     #expect(
       grant.rejectionReason(to: .all, digest: "d", at: before)?.contains(
         "only the roles store,node;")
         == true)
-    #expect(JoinTokenGrant(grant.json) == grant)
+    #expect(JoinTokenRecord(grant.json) == grant)
   }
 }
 
@@ -169,7 +170,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   func `a cluster with BGP rejects versions that do not support BGP`(
     version: String, isAllowed: Bool
   ) {
-    #expect((VersionSkew.bgpViolation(version: version) == nil) == isAllowed)
+    #expect((VersionSkew.bgpUnsupportedReason(version: version) == nil) == isAllowed)
   }
 
   @Test(arguments: [HostRoles.node, .controlPlane])

@@ -18,7 +18,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 
 @Suite struct `Setup and start plans` {
   @Test func `init deletes the files of an interrupted join`() throws {
-    var plan = SetupPlan(directory: "/d")
+    var plan = HostSetupPlan(directory: "/d")
     #expect(try plan.initSteps() == [.createCAs, .savePlan])
     plan.hasJoinSecret = true
     #expect(try plan.initSteps().first == .deleteJoinFiles)
@@ -45,23 +45,27 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(order == [.addMember, .updateProcesses])
   }
 
-  @Test(arguments: [(HostRoles.controlPlane, RegistrationPlan.Step?.some(.announce)), (.all, nil)])
+  @Test(arguments: [
+    (HostRoles.controlPlane, HostRegistrationPlan.Step?.some(.announce)), (.all, nil),
+  ])
   func `after a restore, only a host without a store member marks itself as serving`(
-    roles: HostRoles, step: RegistrationPlan.Step?
+    roles: HostRoles, step: HostRegistrationPlan.Step?
   ) {
     let localHost = record("b", 2, roles)
     var stored = localHost
     stored.isServing = false
-    let plan = RegistrationPlan(
+    let plan = HostRegistrationPlan(
       host: localHost, servers: HostList([localHost]), list: HostList([record("a", 1), stored]),
-      history: HostHistory())
+      history: HostMembershipHistory())
     #expect(plan.stepWhileRunning == step)
   }
 
   @Test func `a joining member gets certificates while the store is down, but a node does not`()
     throws
   {
-    var (joining, node, history) = (record("b", 2, .store), record("n", 3, .node), HostHistory())
+    var (joining, node, history) = (
+      record("b", 2, .store), record("n", 3, .node), HostMembershipHistory()
+    )
     (joining.isServing, node.isServing) = (false, false)
     history.recordHosts(HostList([joining, node]), removed: [])
     func server(_ host: Host) throws -> Host? {
@@ -81,9 +85,9 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test func `a repeated restore keeps the servers that the first attempt has replaced`() {
-    var replaced = ReplacedServers()
+    var replaced = PreRestoreServers()
     replaced.add([record("a", 1), record("b", 2), record("n", 3, .node)])
-    replaced = ReplacedServers(replaced.json)
+    replaced = PreRestoreServers(replaced.json)
     replaced.add([])
     replaced.update(servers: HostList([record("new", 2)]))
     #expect(replaced.addresses == [record("a", 1).address])
@@ -91,14 +95,14 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 }
 
 @Suite struct `CA rotation plans` {
-  private func plan(day: Int64, reported: Int64?) -> RotationPlan {
+  private func plan(day: Int64, reported: Int64?) -> CARotationPlan {
     var (plan, report) = (
-      RotationPlan(now: time(day: day), validity: CertificateValidity()),
+      CARotationPlan(now: time(day: day), validity: CertificateValidity()),
       HostAgentReport(version: "")
     )
     report.caGeneration = reported
     let node = record("n", 2, .node)
-    plan.hosts = RotationPlan.ReportingHosts(
+    plan.hosts = CARotationPlan.HostRotationProgress(
       HostList([record("a", 1), node]), excluding: "a", reports: [node.uid: report], generation: 2)
     return plan
   }

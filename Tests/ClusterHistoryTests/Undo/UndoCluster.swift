@@ -23,7 +23,7 @@ struct UndoCluster {
   /// The volumes that a claim was ever bound to. No other one has data.
   private(set) var used: Set<String> = []
   private var nodes = SimulatedNodeAgents(
-    initial: ClusterView(), check: PodStartCheck { $0 != "bad" })
+    initial: ClusterView(), check: PodStartFailurePredictor { $0 != "bad" })
 
   static let namespace = ObjectKey(.namespace, name: "shop")
 
@@ -42,7 +42,9 @@ struct UndoCluster {
     ObjectKey(kind, namespace: kind.isNamespaced ? "shop" : "", name: name)
   }
 
-  mutating func write(_ object: JSONObject?, at key: ObjectKey, as user: String) throws(Rejection) {
+  mutating func write(_ object: JSONObject?, at key: ObjectKey, as user: String)
+    throws(WriteRejection)
+  {
     author.name = user
     defer { author.name = "" }
     try copy.write(object, at: key)
@@ -148,7 +150,7 @@ struct UndoCluster {
       default: break
       }
     }
-    nodes.simulateResponses(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
+    nodes.simulateAgentWrites(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
   }
 
   private mutating func runProvisioner() {

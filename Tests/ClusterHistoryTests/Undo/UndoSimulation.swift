@@ -19,12 +19,12 @@ final class UndoSimulation {
   /// The writes of API clients and the results of the undos, to explain a violation.
   private(set) var trace: [String] = []
   private var cluster: UndoCluster
-  private var options: UndoRun.Options
+  private var options: UndoClientStateMachine.Options
   private var log: HistoryLog
   private var userAgent = "kubectl"
   private var existing: Set<StoreKey> = []
 
-  init(seed: UInt64, options: UndoRun.Options = .init()) throws {
+  init(seed: UInt64, options: UndoClientStateMachine.Options = .init()) throws {
     self.options = options
     self.options.timeout = .seconds(2)
     cluster = UndoCluster(seed: seed)
@@ -83,8 +83,8 @@ final class UndoSimulation {
     trace += approved.terminating + approved.conflicts
     guard approved.terminating.isEmpty else { return "terminating" }
     guard approved.conflicts.isEmpty || options.isForced else { return "conflict" }
-    var (now, event) = (Instant(nanoseconds: 0), UndoRun.Event.planned(approved))
-    var run = UndoRun(approved: approved, options: options, now: now)
+    var (now, event) = (Instant(nanoseconds: 0), UndoClientStateMachine.Event.planned(approved))
+    var run = UndoClientStateMachine(approved: approved, options: options, now: now)
     while true {
       cluster.step()
       switch run.handle(event, now: now) {
@@ -116,12 +116,12 @@ final class UndoSimulation {
       try UndoPlanner(HistoryReader($0, of: log, purges: [:], now: now)).plan
     }
     guard let decoded = planned.flatMap({ UndoPlan($0.json) }), decoded == planned else {
-      throw Rejection.failed("the plan changed on its way to the client")
+      throw WriteRejection.failed("the plan changed on its way to the client")
     }
     return decoded
   }
 
-  private func send(_ step: UndoStep, as agent: String) -> UndoRun.Event {
+  private func send(_ step: UndoStep, as agent: String) -> UndoClientStateMachine.Event {
     guard cluster.random.randomBelow(15) > 0 else {
       return .failed(status: 503, message: "unavailable")
     }

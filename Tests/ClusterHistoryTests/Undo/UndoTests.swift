@@ -27,7 +27,7 @@ import Testing
   func `the simulation finds a violation if the undo ignores conflicts or readiness`(
     violation: String
   ) throws {
-    var options = UndoRun.Options()
+    var options = UndoClientStateMachine.Options()
     if violation == "erased" { options.isForced = true } else { options.waitsUntilReady = false }
     let isFound = try (1...200).contains { seed in
       try UndoSimulation(seed: UInt64(seed), options: options).violations.contains {

@@ -15,8 +15,8 @@ import Testing
 
   @Test func `an unreadable list of replaced servers is not treated as empty`() throws {
     let cluster = try TemporaryCluster()
-    #expect(try ReplacedServers(in: cluster.directory).addresses.isEmpty)
-    try Files.makeDirectories(ReplacedServers.path(in: cluster.directory))
-    #expect(throws: Errno.self) { try ReplacedServers(in: cluster.directory) }
+    #expect(try PreRestoreServers(in: cluster.directory).addresses.isEmpty)
+    try Files.makeDirectories(PreRestoreServers.path(in: cluster.directory))
+    #expect(throws: Errno.self) { try PreRestoreServers(in: cluster.directory) }
   }
 }

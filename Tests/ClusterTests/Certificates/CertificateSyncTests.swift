@@ -178,7 +178,7 @@ import Testing
     try Files.rename(
       directory.privateKeyFile("api/n1"), to: directory.privateKeyFile(hasMovedKey ? name : pending)
     )
-    try files.finishReplacement(of: name)
+    try files.finishInterruptedReplacement(of: name)
     #expect(try leaf(name).fingerprint == (hasMovedKey ? new : old).fingerprint)
   }
 

@@ -67,7 +67,7 @@ import Testing
       shared.files[name] = Base64.encode(Bytes(name))
     }
     var plan = ClusterPlan.of(.sample(2, .node), servers: [])
-    try settings.adopt(shared.limited(to: .node), in: &plan)
+    try settings.applyInitialSettings(shared.limited(to: .node), in: &plan)
     #expect(plan.nodeSettings.agentFlags == ["--max-pods=9"])
     #expect(try settings.fileContents() == ["registries.yaml": "registries.yaml"])
   }

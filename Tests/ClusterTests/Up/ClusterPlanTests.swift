@@ -132,7 +132,7 @@ import Testing
     let directory = cluster.directory
     let plan = ClusterPlan.of(.sample(3, .node), servers: [.sample(1)])
     func servers() throws -> [String]? {
-      try ClusterPlan.existing(in: directory).membership?.servers.hosts.map(\.name)
+      try ClusterPlan.readExisting(in: directory).membership?.servers.hosts.map(\.name)
     }
     try Files.replace(directory.clusterFile, with: plan.encoded)
     try HostMembership.saveServers(HostList([.sample(2)]), in: directory)

@@ -14,7 +14,7 @@ struct PipelineFixture {
   /// If set, plans are interrupted at random, as if the controller were killed.
   var crashRandom: PRNG?
   private let collections = PipelineController().collections
-  private let workloads: FollowedCollection
+  private let workloads: WatchedCollection
 
   init(_ changes: JSONValue = [:]) {
     workloads = changes.at("deploy", "kind") == "Rollout" ? .rollouts.optional : .deployments
@@ -56,7 +56,7 @@ struct PipelineFixture {
       "phase": code == 0 ? "Succeeded" : "Failed", "containerStatuses": .array(statuses),
     ]
     for job in cache.objects(of: .jobs) {
-      guard let name = ObjectAddress(of: job)?.name, name.hasPrefix(prefix) else { continue }
+      guard let name = APIObjectReference(of: job)?.name, name.hasPrefix(prefix) else { continue }
       change(.pods, name, job.ownerMetadata.merging(["status": status]))
     }
   }
@@ -75,7 +75,7 @@ struct PipelineFixture {
   }
 
   /// Merges the fields into an object, and runs the controller until it is idle.
-  mutating func change(_ collection: FollowedCollection, _ name: String, _ fields: JSONValue) {
+  mutating func change(_ collection: WatchedCollection, _ name: String, _ fields: JSONValue) {
     merge(fields, into: name, of: collection)
     for _ in 0..<1000 {
       var controller = PipelineController()
@@ -101,7 +101,8 @@ struct PipelineFixture {
     for collection in collections {
       let root = collection.address(of: "", in: "shop").collectionPath
       guard write.path.hasPrefix(root) else { continue }
-      let name = ObjectAddress(of: write.body)?.name ?? String(write.path.dropFirst(root.count + 1))
+      let name =
+        APIObjectReference(of: write.body)?.name ?? String(write.path.dropFirst(root.count + 1))
       switch write.method {
       case "PUT": cache.apply(.changed(write.body), to: collection)
       case "DELETE":
@@ -111,7 +112,7 @@ struct PipelineFixture {
     }
   }
 
-  private mutating func merge(_ fields: JSONValue, into name: String, of kind: FollowedCollection) {
+  private mutating func merge(_ fields: JSONValue, into name: String, of kind: WatchedCollection) {
     let old =
       cache.object(of: kind, named: name, in: "shop")
       ?? kind.address(of: name, in: "shop").makeObject()

@@ -11,7 +11,7 @@ import Testing
   private var cache = ControllerCache()
 
   init() {
-    for collection in FollowedCollection.ofRollouts { cache.apply(.listed([]), to: collection) }
+    for collection in WatchedCollection.ofRollouts { cache.apply(.listed([]), to: collection) }
     for name in ["api", "web"] {
       let labels: JSONValue = ["app": .string(name)]
       let spec: JSONValue = ["template": ["metadata": ["labels": labels]]]
@@ -25,7 +25,7 @@ import Testing
   }
 
   /// Merges the fields into an object, and returns the keys of that change.
-  private mutating func put(_ collection: FollowedCollection, _ name: String, _ fields: JSONValue)
+  private mutating func put(_ collection: WatchedCollection, _ name: String, _ fields: JSONValue)
     -> Set<WorkKey>
   {
     let old =

@@ -6,23 +6,24 @@ import Testing
 
 @Suite struct `A rollout's progress` {
   private var progress = DeliveryCore.RolloutProgress(stable: "a")
-  private var workload: RolloutTarget
+  private var workload: RolloutWorkloadState
   private var now = WallTime(milliseconds: 1_000_000)
 
   init() throws {
     let steps = "[{setWeight: 5}, {pause: {duration: 10}}, {setWeight: 25}, {pause: {}}]"
     let strategy = try RolloutStrategy(
       "canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
-    let sets = ["a", "b", "c"].map { RolloutTarget.ReplicaSet(name: "web-" + $0, hash: $0) }
-    workload = RolloutTarget(strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
+    let sets = ["a", "b", "c"].map { RolloutWorkloadState.ReplicaSet(name: "web-" + $0, hash: $0) }
+    workload = RolloutWorkloadState(
+      strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
     supplyPods()
   }
 
-  private var weights: [String: UInt8] { progress.weights(at: "web", in: workload) }
+  private var weights: [String: UInt8] { progress.trafficWeights(at: "web", in: workload) }
 
   private mutating func advance(seconds: Int = 0) {
     now = now.adding(.seconds(seconds))
-    progress.advance(workload, now: now)
+    progress.updateProgress(workload, now: now)
   }
 
   private mutating func supplyPods() {

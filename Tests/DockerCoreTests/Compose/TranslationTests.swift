@@ -72,9 +72,9 @@ import Testing
 
   @Test func `a pod of the old version does not end the wait for a service`() throws {
     let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
-    let goal = try ServiceWaitTarget(
+    let goal = try ServiceWaitCondition(
       .healthy, of: new.project().services[0], workload: workload(new))
-    func progress(_ directory: ProjectFixture) throws -> ServiceWaitTarget.Progress {
+    func progress(_ directory: ProjectFixture) throws -> ServiceWaitCondition.Progress {
       let status: JSONValue = ["containerStatuses": [["ready": true, "state": ["running": [:]]]]]
       let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
       return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
@@ -85,7 +85,7 @@ import Testing
 
   @Test func `a replica that has exited is not reported as healthy`() throws {
     let directory = ProjectFixture(web: "deploy: {replicas: 2}")
-    let goal = try ServiceWaitTarget(
+    let goal = try ServiceWaitCondition(
       .healthy, of: directory.project().services[0], workload: workload(directory))
     let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
     func container(_ phase: JSONValue, _ status: JSONValue) -> Container {

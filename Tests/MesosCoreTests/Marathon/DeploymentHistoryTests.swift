@@ -38,7 +38,7 @@ import Testing
   }
 
   private func edit(_ history: DeploymentHistory, _ random: inout PRNG) throws -> AppTreeDraft {
-    var draft = history.draft(at: WallTime(milliseconds: 1000))
+    var draft = history.makeAppTreeDraft(at: WallTime(milliseconds: 1000))
     for _ in 0...random.randomBelow(2) {
       let id = ids[random.randomBelow(ids.count)]
       switch random.randomBelow(6) {

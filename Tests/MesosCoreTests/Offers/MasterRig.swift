@@ -9,7 +9,7 @@ import ReconcilerKit
 /// A test fixture with a master and one four-core node, which has just been offered in full to the
 /// only framework.
 struct MasterRig {
-  var master = Master(defaultImage: "busybox", seed: 1)
+  var master = MesosMaster(defaultImage: "busybox", seed: 1)
   var cache = ControllerCache()
   private(set) var now = WallTime(milliseconds: 0)
   private(set) var statuses: [UInt16] = []
@@ -82,7 +82,7 @@ struct MasterRig {
     now = WallTime(milliseconds: now.milliseconds + seconds * 1000)
     while let (name, writes) = reconcile().plans.min(by: { $0.key < $1.key }) {
       let path = writes[0].path.split(separator: "/").map(String.init)
-      let collection: FollowedCollection = path[4] == "pods" ? .pods : .records
+      let collection: WatchedCollection = path[4] == "pods" ? .pods : .records
       if writes[0].method == "DELETE" {
         cache.apply(
           .removed(collection.address(of: name, in: path[3]).makeObject()), to: collection)

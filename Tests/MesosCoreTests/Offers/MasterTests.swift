@@ -37,7 +37,7 @@ import Testing
     cores: String, offers: Int
   ) {
     let spec: JSONValue = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
-    let pod = FollowedCollection.pods.address(of: "large", in: "default").makeObject(["spec": spec])
+    let pod = WatchedCollection.pods.address(of: "large", in: "default").makeObject(["spec": spec])
     rig.cache.apply(.changed(pod), to: .pods)
     rig.resizeNode(to: 6)
     rig.runUntilIdle()
@@ -90,7 +90,7 @@ import Testing
   @Test mutating func `a pod that the API server rejects results in TASK_ERROR`() throws {
     rig.call("ACCEPT", rig.acceptBody)
     let subjects = rig.reconcile().plans.keys
-    rig.master.planEnded(
+    rig.master.writesFinished(
       for: try #require(subjects.first), of: .everything, failure: .init("quota", status: 403))
     rig.runUntilIdle()
     #expect(rig.states == ["TASK_ERROR"])

@@ -22,7 +22,8 @@ final class ScrapeHarness {
   func scrape(_ page: Bytes, isOpenMetrics: Bool = false) -> Scraper.Report {
     now += 1000
     let page = ScrapeResponse(page, isOpenMetrics: isOpenMetrics)
-    return scraper.store(.success(page), at: now, took: .milliseconds(3), into: &store.writer)
+    return scraper.storeScrapeResult(
+      .success(page), at: now, took: .milliseconds(3), into: &store.writer)
   }
 
   func series(_ name: String) throws -> [Labels: [Sample]] {

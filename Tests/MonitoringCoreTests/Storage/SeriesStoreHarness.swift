@@ -12,7 +12,7 @@ final class MemoryDisk: Disk {
 
   var usedBytes: Int { files.values.reduce(0) { $0 + $1.count } }
 
-  func submit(_ operations: [DiskOperation], token: DiskToken) {
+  func submit(_ operations: [DiskOperation], token: DiskRequestID) {
     preconditionFailure("the rig performs all operations at once")
   }
 
@@ -79,7 +79,7 @@ final class SeriesStoreHarness {
   }
 
   @discardableResult
-  func append(_ value: Double, to labels: Labels) -> SeriesWriter.Outcome {
+  func append(_ value: Double, to labels: Labels) -> SeriesWriter.AppendResult {
     var series = SeriesHandle(labels)
     let sample = Sample(time: now, value: value)
     let outcome = store.writer.append(sample, to: &series)

@@ -69,7 +69,7 @@ import Testing
       .service(ServiceName(namespace: "a", name: "web"), ServiceRecord()),
       .service(ServiceName(namespace: "b", name: "web"), ServiceRecord(externalName: "x")),
     ]
-    #expect(try TableFile.records(in: file) == expected)
+    #expect(try ServiceTableFile.records(in: file) == expected)
   }
 
   /// These bytes are persisted in stores and must not change. They are written by hand from the
@@ -117,7 +117,7 @@ import Testing
       (.node("n", node), "/network/nodes/n", [1, 0, 1, 9, 32, 1, 1, 122]),
     ]
     for (record, key, value) in cases {
-      #expect(record.key.bytes == key && NetworkKey(key) == record.key)
+      #expect(record.key.bytes == key && NetworkRecordKey(key) == record.key)
       #expect(record.value?.array == value)
       #expect(try NetworkChange(key: record.key, value: Bytes(value)) == record)
       // A later release also writes the empty fields, followed by its new fields.
@@ -126,7 +126,7 @@ import Testing
           == record)
     }
     for key in ["", "nodes", "nodes/", "nodes/a/", "nodes/a/b", "services//b", "drains/a"] {
-      #expect(NetworkKey(Bytes("/network/" + key)) == nil)
+      #expect(NetworkRecordKey(Bytes("/network/" + key)) == nil)
     }
     #expect(throws: RecordError.unknownFormat(2)) {
       try NetworkChange(key: .node("n"), value: Bytes([2, 0, 0, 0]))
@@ -152,7 +152,7 @@ import Testing
       status: {loadBalancer: {ingress: [{ip: 192.0.2.8}, {ip: "fd00::8"}]}}
       """
     var found: [String] = []
-    for case .service(_, let record?) in try TableFile.records(in: Bytes(text)) {
+    for case .service(_, let record?) in try ServiceTableFile.records(in: Bytes(text)) {
       found += ["\(record.externalAddresses)", "\(record.restrictedAddresses)"]
     }
     #expect(found == [open, restricted])
@@ -167,7 +167,7 @@ import Testing
       }
       return Bytes(bytes)
     }
-    var records = try TableFile.records(in: file)
+    var records = try ServiceTableFile.records(in: file)
     for record in records {
       let value = try #require(record.value)
       for length in 0..<value.count {
@@ -176,11 +176,11 @@ import Testing
         #expect(shorter == nil || shorter?.value == value.prefix(length))
       }
       records += (0..<1000).compactMap { _ in
-        let key = NetworkKey(corrupted(record.key.bytes)) ?? record.key
+        let key = NetworkRecordKey(corrupted(record.key.bytes)) ?? record.key
         return try? NetworkChange(key: key, value: corrupted(value))
       }
     }
-    for _ in 0..<300 { records += (try? TableFile.records(in: corrupted(file))) ?? [] }
+    for _ in 0..<300 { records += (try? ServiceTableFile.records(in: corrupted(file))) ?? [] }
     for record in records {
       #expect(try NetworkChange(key: record.key, value: record.value ?? Bytes()) == record)
     }
@@ -196,8 +196,8 @@ import Testing
       (file.text + "\n---\n" + file.text, "object 6 (Service/web): duplicate object"),
     ]
     for (text, words) in cases {
-      let mistake = #expect(throws: TableFile.ParseError.self) {
-        try TableFile.records(in: Bytes(text))
+      let mistake = #expect(throws: ServiceTableFile.ParseError.self) {
+        try ServiceTableFile.records(in: Bytes(text))
       }
       #expect(mistake?.description.contains(words) == true, "\(text)")
     }

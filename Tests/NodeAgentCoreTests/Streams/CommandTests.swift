@@ -93,10 +93,10 @@ import Testing
   @Test func `a request without a command, a stream or a common protocol is rejected`() throws {
     for text in ["output=1", "command=sh", "command=sh&error=1&tty=1"] {
       let query = try #require(URLQuery(ArraySlice(text.utf8)))
-      #expect(throws: AgentPortError.self) { try StreamOperation.parseExec(in: "main", query) }
+      #expect(throws: AgentHTTPError.self) { try StreamOperation.parseExec(in: "main", query) }
     }
     for fields in [SessionDriver.spdy("v5.channel.k8s.io"), SessionDriver.webSocket("chat"), [:]] {
-      #expect(throws: AgentPortError.self) { try SessionDriver(.command(request), fields) }
+      #expect(throws: AgentHTTPError.self) { try SessionDriver(.command(request), fields) }
     }
   }
 

@@ -43,7 +43,7 @@ import Testing
 
   private func load(_ bytes: Bytes) -> Set<NetworkChange>? {
     guard var cached = CachedServices(decoding: bytes, boot: "first") else { return nil }
-    return Set(cached.takeBatch(for: [:]).changes)
+    return Set(cached.takeUpdatedRecords(for: [:]).changes)
   }
 
   @Test mutating func `a write costs only the size of the change, and the file size stays bounded`()
@@ -84,7 +84,7 @@ import Testing
     save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
     let header = Bytes("keelson cache 1\n")
     var reader = ByteReader(file.dropFirst(header.count))
-    let original = try reader.readPrefixed().array
+    let original = try reader.readLengthPrefixed().array
     var (random, accepted) = (PRNG(seed: seed), 0)
     for _ in 0..<500 {
       var body = original
@@ -105,8 +105,8 @@ import Testing
       guard var cached = CachedServices(decoding: damaged, boot: "second") else { continue }
       accepted += 1
       let pods = ["a": pod(2), "b": pod(1)]
-      #expect(cached.takeBatch(for: pods).changes.count <= 2)
-      #expect(cached.takeBatch(for: pods).changes.isEmpty)
+      #expect(cached.takeUpdatedRecords(for: pods).changes.count <= 2)
+      #expect(cached.takeUpdatedRecords(for: pods).changes.isEmpty)
     }
     #expect((1..<500).contains(accepted))
   }
@@ -114,17 +114,20 @@ import Testing
   @Test mutating func `the cache keeps all endpoints when only the proxy restarts`() throws {
     save([slice(1, 1, 100)], pods: ["a": pod(1)])
     var cached = try #require(CachedServices(decoding: file, boot: "first"))
-    #expect(cached.takeBatch(for: ["a": pod(1, listens: false)]).changes == [slice(1, 1, 100)])
+    #expect(
+      cached.takeUpdatedRecords(for: ["a": pod(1, listens: false)]).changes == [slice(1, 1, 100)])
   }
 
   @Test mutating func `the cache maps pods to their new addresses after a reboot`() throws {
     save([slice(1, 1, 100), slice(2, 2)], pods: ["a": pod(1), "b": pod(2)])
     var cached = try #require(CachedServices(decoding: file, boot: "second"))
-    #expect(cached.takeBatch(for: [:]).changes == [slice(1, 100), slice(2)])
+    #expect(cached.takeUpdatedRecords(for: [:]).changes == [slice(1, 100), slice(2)])
     // Each pod now has the address that the other one had.
     #expect(
-      cached.takeBatch(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [slice(2, 1)])
-    #expect(cached.takeBatch(for: ["a": pod(2), "b": pod(1)]).changes == [slice(1, 2)])
+      cached.takeUpdatedRecords(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [
+        slice(2, 1)
+      ])
+    #expect(cached.takeUpdatedRecords(for: ["a": pod(2), "b": pod(1)]).changes == [slice(1, 2)])
     let listed = cached.replaceCachedRecords(
       with: NetworkChangeBatch([slice(1, 2, 101)], revision: 9))
     #expect(listed.changes == [NetworkChange(removing: slice(2).key), slice(1, 2, 101)])

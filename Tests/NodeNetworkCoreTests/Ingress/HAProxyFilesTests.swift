@@ -16,7 +16,7 @@ import Testing
       createRevision: 1, routes: [.init(host: host, .exact(path), to: backend)])
     stored.certificates = [.init(secret: "tls", hosts: [host], chain: "", key: "")]
     let record = IngressRecord(.object(stored.json))
-    var faults: [String: [IngressFault]] = [:]
+    var faults: [String: [IngressProblem]] = [:]
     let table = RouteTable(
       ["shop.web": record], certificateStatuses: [record.certificates[0]: .usable(file: "a.pem")],
       faults: &faults)

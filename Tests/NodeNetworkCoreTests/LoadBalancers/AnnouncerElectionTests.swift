@@ -9,18 +9,19 @@ import Testing
 private struct Segment {
   let address = IPAddress(.v4, bits: 0xC000_0207)
   let names: [String]
-  var record: BalancerRecord
+  var record: LoadBalancerAddressRecord
   var elections: [String: AnnouncerElection] = [:]
   /// The nodes whose frames are dropped, in both directions.
   var partitioned: Set<String> = []
   /// The nodes that cannot reach the store, so that their reports and records do not change.
   var withoutStore: Set<String> = []
-  var reports: [String: BalancerReport] = [:]
+  var reports: [String: LoadBalancerNodeReport] = [:]
   var hasReconciler = true
 
   init(_ names: String...) {
     self.names = names
-    record = BalancerRecord(service: .init(namespace: "a", name: "b"), nodes: names, term: 1)
+    record = LoadBalancerAddressRecord(
+      service: .init(namespace: "a", name: "b"), nodes: names, term: 1)
     run(ticks: 20)
   }
 
@@ -39,7 +40,8 @@ private struct Segment {
       var election = elections[name] ?? AnnouncerElection(node: name, record: record)
       election.record = record
       elections[name] = record.nodes.contains(name) ? election : nil
-      reports[name] = BalancerReport(held: elections[name]?.heldSince.map { [address: $0] } ?? [:])
+      reports[name] = LoadBalancerNodeReport(
+        held: elections[name]?.heldSince.map { [address: $0] } ?? [:])
     }
     elections[name]?.tick()
     elections[name]?.updateOwnership(hasStore: hasStore)

@@ -117,7 +117,7 @@ import Testing
         try kernel.perform(plan.apply(changes, now: Self.start))
       }
       if random.randomBelow(4) == 0 {
-        try kernel.perform(plan.finishDrains(kernel.destinations, now: Self.start))
+        try kernel.perform(plan.removeDrainedDestinations(kernel.destinations, now: Self.start))
         #expect(plan.nextDue == nil)
       }
       let isDrained = plan.nextDue == nil
@@ -141,14 +141,14 @@ import Testing
     let busy = [key: [IPVSDestination(old, weight: 0, connections: 1), .init(new, weight: 1)]]
     let (late, end) = (Self.start + .seconds(899), Self.start + .seconds(900))
     #expect(plan.synchronize(services, busy, with: [frontend: rows[1]], now: late) == [])
-    #expect(plan.finishDrains(busy, now: late) == [])
+    #expect(plan.removeDrainedDestinations(busy, now: late) == [])
     #expect(plan.nextDue == end)
-    #expect(plan.finishDrains(busy, now: end) == [.deleteDestination(key, old)])
+    #expect(plan.removeDrainedDestinations(busy, now: end) == [.deleteDestination(key, old)])
   }
 
   @Test func `conn_reuse_mode is enabled only on kernels where it drops no packets`() {
     let modes = ["4.19.0-27-amd64", "5.8.18", "5.9-rc1", "5.15.0-91-generic", "6.1.0\n"].map {
-      IPVSSetting.requiredSettings(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
+      IPVSSysctl.requiredSettings(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
     }
     #expect(modes == [0, 0, 1, 1, 1])
   }

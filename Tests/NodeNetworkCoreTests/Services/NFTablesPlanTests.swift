@@ -12,7 +12,7 @@ import Testing
 
     init(_ rows: [Frontend: VirtualService], mode: ProxyMode) {
       var plan = NFTablesPlan(network, mode: mode)
-      let elements = plan.loadTable(rows).map { NFTChange.addElements($1, to: $0) }
+      let elements = plan.resetToTable(rows).map { NFTChange.addElements($1, to: $0) }
       apply(plan.layout.creation + elements)
     }
 
@@ -82,7 +82,7 @@ import Testing
         for change in changes { rows[change.frontend] = change.new }
         table.apply(plan.apply(changes))
         try #require(table == Table(rows, mode: mode), "seed \(seed)")
-        if random.randomBelow(10) == 0 { _ = plan.loadTable(rows) }
+        if random.randomBelow(10) == 0 { _ = plan.resetToTable(rows) }
       }
     }
   }

@@ -17,7 +17,7 @@ import Testing
     var table = NodeServiceTable(node: "n1", networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
     let text = (objects + nodes).joined(separator: "\n---\n")
-    _ = table.apply(try TableFile.records(in: Bytes(text)))
+    _ = table.apply(try ServiceTableFile.records(in: Bytes(text)))
     return table.rows.map { frontend, row in
       let backends = row.backends.map { " \($0)".replacing("10.244.", with: "") }.joined()
       return "\(frontend)" + backends.replacing(":8080", with: "")
@@ -123,7 +123,7 @@ import Testing
       slice(), slice(1).replacing("10.244.1.1", with: "'fd01::7'"),
       service("old", at: "10.96.0.6", spec: "externalIPs: ['fd03::1']"),
     ]
-    _ = table.apply(try TableFile.records(in: Bytes(objects.joined(separator: "\n---\n"))))
+    _ = table.apply(try ServiceTableFile.records(in: Bytes(objects.joined(separator: "\n---\n"))))
     let expected = [
       "10.96.0.5:80/TCP [10.244.0.1:8080]", "10.96.0.6:80/TCP []",
       "192.0.2.1:30080/TCP [10.244.0.1:8080]", "[fd00::1]:30080/TCP [[fd01::7]:8080]",

@@ -5,7 +5,8 @@ import NodeNetworkCore
 import Testing
 
 @Suite struct `A reporter with a lease` {
-  private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.storeKey("n1"))
+  private var reporter = LeasedStatusReporter(
+    ProxyReport(mode: "ipvs"), at: ProxyReport.storeKey("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)
   private let done = StoreResult.txn(TxnResponse(succeeded: true))
@@ -48,9 +49,9 @@ import Testing
   }
 
   @Test mutating func `changes that occur during a write are batched into one write`() {
-    reporter.report.acknowledge(20)
+    reporter.report.acknowledgeRevision(20)
     expect(write(under: 7))
-    for revision: Int64 in [21, 22] { reporter.report.acknowledge(revision) }
+    for revision: Int64 in [21, 22] { reporter.report.acknowledgeRevision(revision) }
     expect(nil, response: done)
     expect(write(under: 7), response: done)
     expect(nil)

@@ -455,7 +455,7 @@ struct AppliedObject {
     let list = try JSONValue(text)
     do {
       try object.update { $0.editMember("metadata") { $0["managedFields"] = list } }
-    } catch let error as Rejection {
+    } catch let error as WriteRejection {
       // Only values that cannot be decoded cause an error.
       #expect(error.code == 400)
     }

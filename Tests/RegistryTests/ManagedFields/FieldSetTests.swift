@@ -53,8 +53,8 @@ import Testing
     #expect(try all.subtracting(set(#"{"f:a":{}}"#)) == set(#"{"f:a":{"f:b":{},"f:c":{}}}"#))
     #expect(try all.removing(set(#"{"f:a":{}}"#)).isEmpty)
     #expect(try all.removing(set(#"{"f:a":{"f:b":{}}}"#)) == set(#"{"f:a":{".":{},"f:c":{}}}"#))
-    #expect(try all.keeping(set(#"{"f:a":{"f:b":{}}}"#)) == set(#"{"f:a":{"f:b":{}}}"#))
-    #expect(try all.keeping(set(#"{"f:a":{}}"#)) == all)
+    #expect(try all.keepingOnly(set(#"{"f:a":{"f:b":{}}}"#)) == set(#"{"f:a":{"f:b":{}}}"#))
+    #expect(try all.keepingOnly(set(#"{"f:a":{}}"#)) == all)
   }
 
   /// Sets of paths serve as a simple reference implementation.
@@ -71,7 +71,7 @@ import Testing
       let below = paths.one.filter { path in
         paths.other.contains { path.starts(with: $0) }
       }
-      #expect(Set(one.keeping(other).paths) == below, "seed \(seed)")
+      #expect(Set(one.keepingOnly(other).paths) == below, "seed \(seed)")
       #expect(Set(one.removing(other).paths) == paths.one.subtracting(below), "seed \(seed)")
       let again = Result { try FieldSet(one.json) }
       #expect((try? again.get()) == one, "seed \(seed)")

@@ -35,8 +35,8 @@ extension AddOn {
     }
     return AddOnBundle(
       objects: [
-        ObjectAddress("v1", "Namespace", name: account.namespace).makeObject(),
-        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name)
+        APIObjectReference("v1", "Namespace", name: account.namespace).makeObject(),
+        APIObjectReference("v1", "Secret", namespace: account.namespace, name: account.name)
           .makeObject(),
       ] + RBAC.roleAndBinding(of: "acme", rules),
       process: AddOnProcess(

@@ -7,7 +7,7 @@ extension AddOn {
     name: "gateway", version: 1,
     summary: "Gateway API: Gateway, HTTPRoute, GRPCRoute and ReferenceGrant"
   ) { _ in
-    let gatewayClass = ObjectAddress(GatewayAPI.group + "/v1", "GatewayClass", name: "keelson")
+    let gatewayClass = APIObjectReference(GatewayAPI.group + "/v1", "GatewayClass", name: "keelson")
     // A Gateway opens ports on the nodes, so the role `edit` does not include it.
     let roles = RBAC.userRoles(
       of: "gateway", ["httproutes", "grpcroutes", "referencegrants"], readOnly: ["gateways"],

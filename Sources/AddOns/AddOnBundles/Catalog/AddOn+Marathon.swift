@@ -22,9 +22,12 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
   private let namespace = "marathon"
 
   var bundle: AddOnBundle {
-    let server = AddOnServerBundleParts(addOn: "marathon", context: context)
+    let server = AddOnServerManifests(addOn: "marathon", context: context)
     let objects = [
-      [ObjectAddress("v1", "Namespace", name: namespace).makeObject(), Self.deployment.definition],
+      [
+        APIObjectReference("v1", "Namespace", name: namespace).makeObject(),
+        Self.deployment.definition,
+      ],
       server.objects, RBAC.roleAndBinding(of: "marathon", in: namespace, processRules),
       RBAC.serviceAccountWithRole(
         "viewer", in: namespace, [deploymentsRule(["get", "list", "watch"])]),

@@ -57,7 +57,7 @@ private struct MonitoringBundle {
       "Grafana data source:   http://prometheus.\(namespace):9090"
     }
     return AddOnBundle(
-      objects: [ObjectAddress("v1", "Namespace", name: namespace).makeObject()]
+      objects: [APIObjectReference("v1", "Namespace", name: namespace).makeObject()]
         + MonitoringKinds.definitions + roles + service + proxyCredentials + [
           ClusterAlerts.prometheusRule(in: namespace)
         ],
@@ -93,8 +93,8 @@ private struct MonitoringBundle {
   /// The objects that expose the monitor: a Service, an EndpointSlice for pods, and a ConfigMap for
   /// the API server's proxy.
   private var service: [JSONValue] {
-    let service = ObjectAddress("v1", "Service", namespace: namespace, name: "prometheus")
-    let proxyConfigMap = ObjectAddress(
+    let service = APIObjectReference("v1", "Service", namespace: namespace, name: "prometheus")
+    let proxyConfigMap = APIObjectReference(
       "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
     let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
     let slice = context.hostAddress.map {
@@ -116,8 +116,8 @@ private struct MonitoringBundle {
     guard requiresToken else { return [] }
     let name = "monitoring-proxy"
     return [
-      ObjectAddress("v1", "ServiceAccount", namespace: "kube-system", name: name).makeObject(),
-      ObjectAddress(
+      APIObjectReference("v1", "ServiceAccount", namespace: "kube-system", name: name).makeObject(),
+      APIObjectReference(
         "v1", "Secret", namespace: "kube-system", name: "host-service.\(namespace).prometheus"
       ).makeObject([
         "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
@@ -134,9 +134,9 @@ private struct MonitoringBundle {
       "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
       "verbs": ["get", "create"],
     ]
-    let reader = ObjectAddress(
+    let reader = APIObjectReference(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    let autoscaler = RBAC.user("system:kube-controller-manager")
+    let autoscaler = RBAC.userSubject("system:kube-controller-manager")
     return RBAC.roleAndBinding(of: "monitoring", rules) + [
       reader.makeObject(["rules": [readRule]]),
       RBAC.binding("autoscaler", in: namespace, to: reader.name, for: autoscaler),

@@ -19,14 +19,14 @@ extension AddOn {
 private struct OffersBundle {
   let context: AddOnContext
 
-  private let systemNamespace = OfferNames.ownNamespace
-  private let taskNamespace = OfferNames.taskNamespace
+  private let systemNamespace = OffersObjectNames.ownNamespace
+  private let taskNamespace = OffersObjectNames.taskNamespace
   private let podRule = RBAC.rule("", ["pods"], ["create", "delete"])
 
   var bundle: AddOnBundle {
-    let server = AddOnServerBundleParts(addOn: "offers", context: context)
+    let server = AddOnServerManifests(addOn: "offers", context: context)
     let namespaces = [systemNamespace, taskNamespace].map {
-      ObjectAddress("v1", "Namespace", name: $0).makeObject()
+      APIObjectReference("v1", "Namespace", name: $0).makeObject()
     }
     let account = RBAC.serviceAccountWithRole("framework", in: taskNamespace, [podRule])
     return AddOnBundle(
@@ -45,8 +45,11 @@ private struct OffersBundle {
   /// priority, so that no other pod gets the capacity when its reservation is deleted. Neither
   /// preempts pods.
   private var priorityClasses: [JSONValue] {
-    [(OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000)].map {
-      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: $0)
+    [
+      (OffersObjectNames.offerPriorityClass, 0),
+      (OffersObjectNames.taskPriorityClass, 1_000_000_000),
+    ].map {
+      APIObjectReference("scheduling.k8s.io/v1", "PriorityClass", name: $0)
         .makeObject(["value": .integer($1), "preemptionPolicy": "Never"])
     }
   }

@@ -22,7 +22,7 @@ extension AddOn {
       PackagedHostProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
     ],
     preferredPort: 5443, prerequisites: [.registry],
-    cleanup: .deleting(FollowedCollection("batch/v1", "Job", label: BuildToolsImage.label))
+    cleanup: .deleting(WatchedCollection("batch/v1", "Job", label: BuildToolsImage.label))
   ) { PipelinesBundle(context: $0).bundle }
 }
 
@@ -37,7 +37,7 @@ private struct PipelinesBundle {
   let context: AddOnContext
 
   private let namespace = BuildToolsImage.namespace
-  private let service = ObjectAddress(
+  private let service = APIObjectReference(
     "v1", "Service", namespace: BuildToolsImage.namespace, name: "gateway")
   private var host: String { context.hostAddress ?? "127.0.0.1" }
 
@@ -47,7 +47,7 @@ private struct PipelinesBundle {
       "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateDirectory,
     ]
     return AddOnBundle(
-      objects: [ObjectAddress("v1", "Namespace", name: namespace).makeObject()]
+      objects: [APIObjectReference("v1", "Namespace", name: namespace).makeObject()]
         + PipelineKinds.definitions + processRBAC + userRBAC + gateway + [toolbox.configMap],
       process: AddOnProcess(arguments: arguments), serverNames: [BuildToolsImage.gateway],
       service: (service, 443),

@@ -36,8 +36,8 @@ extension AddOn {
 
 private let namespace = "keelson-registry"
 
-private func registryObjectAddress(_ apiVersion: String, _ kind: String) -> ObjectAddress {
-  ObjectAddress(apiVersion, kind, namespace: namespace, name: "registry")
+private func registryObjectAddress(_ apiVersion: String, _ kind: String) -> APIObjectReference {
+  APIObjectReference(apiVersion, kind, namespace: namespace, name: "registry")
 }
 
 private struct RegistryBundle {
@@ -49,7 +49,7 @@ private struct RegistryBundle {
   var bundle: AddOnBundle {
     AddOnBundle(
       objects: [
-        ObjectAddress("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
+        APIObjectReference("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
         deployment,
       ], serverNames: names,
       service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),

@@ -6,13 +6,13 @@ extension AddOn {
   static let rollouts = AddOn(
     name: "rollouts", version: 1, summary: "Blue-green and canary rollouts with automatic rollback",
     cleanup: Cleanup(
-      collections: FollowedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
+      collections: WatchedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
   ) { context in
-    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.makeObject()
+    let replicaOverrideSwitch = APIObjectReference.replicaOverrideSwitch.makeObject()
     return AddOnBundle(
-      objects: [RolloutBundleParts.kind.definition, replicaOverrideSwitch]
-        + RBAC.userRoles(of: "rollouts", RolloutBundleParts.resources)
-        + RBAC.roleAndBinding(of: "rollouts", RolloutBundleParts.rules),
+      objects: [RolloutsBundle.kind.definition, replicaOverrideSwitch]
+        + RBAC.userRoles(of: "rollouts", RolloutsBundle.resources)
+        + RBAC.roleAndBinding(of: "rollouts", RolloutsBundle.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
       hints: [
@@ -22,7 +22,7 @@ extension AddOn {
   }
 }
 
-private enum RolloutBundleParts: OpenAPISchemaBuilding {
+private enum RolloutsBundle: OpenAPISchemaBuilding {
   static var kind: CustomKind {
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",

@@ -6,7 +6,7 @@ import KubeClientCore
 /// because any pod can export a series of the same name.
 enum ClusterAlerts {
   static func prometheusRule(in namespace: String) -> JSONValue {
-    ObjectAddress(
+    APIObjectReference(
       "monitoring.coreos.com/v1", "PrometheusRule", namespace: namespace, name: "keelson"
     ).makeObject(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
   }

@@ -15,12 +15,12 @@ struct CustomKind: OpenAPISchemaBuilding {
   var extraFields: JSONValue = [:]
 
   var definition: JSONValue {
-    let plural = ObjectAddress(group, kind, name: "").plural
+    let plural = APIObjectReference(group, kind, name: "").plural
     let names: JSONValue = [
       "kind": .string(kind), "plural": .string(plural), "shortNames": shortNames,
       "categories": categories,
     ]
-    let address = ObjectAddress(
+    let address = APIObjectReference(
       "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "\(plural).\(group)")
     return address.makeObject([
       "spec": [

@@ -10,11 +10,11 @@ enum PipelineKinds: OpenAPISchemaBuilding {
   static let definitions = [
     CustomKind(
       kind: "Pipeline", spec: pipeline, status: openObjectSchema(),
-      extraFields: versionFields(
+      extraFields: crdVersionFields(
         nameLength: 30, firstColumn: printerColumn("Release", ".status.release"))),
     CustomKind(
       kind: "Release", spec: release, status: openObjectSchema(),
-      extraFields: versionFields(
+      extraFields: crdVersionFields(
         nameLength: 36, firstColumn: printerColumn("Author", ".status.commit.author"))),
   ].map(\.definition)
 
@@ -92,7 +92,7 @@ enum PipelineKinds: OpenAPISchemaBuilding {
     schema.merging(["x-kubernetes-validations": [["rule": rule, "message": message]]])
   }
 
-  private static func versionFields(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {
+  private static func crdVersionFields(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {
     let metadata: JSONValue = [
       "type": "object", "properties": ["name": nameSchema(length: nameLength)],
     ]

@@ -15,10 +15,10 @@ enum RBAC {
     -> [JSONValue]
   {
     let name = AddOn.userName(of: addOn)
-    return roleAndBinding(name, in: namespace, rules, for: user(name))
+    return roleAndBinding(name, in: namespace, rules, for: userSubject(name))
   }
 
-  static func user(_ name: String) -> JSONValue {
+  static func userSubject(_ name: String) -> JSONValue {
     ["apiGroup": .string(group), "kind": "User", "name": .string(name)]
   }
 
@@ -28,7 +28,9 @@ enum RBAC {
     let subject: JSONValue = [
       "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name),
     ]
-    return [ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).makeObject()]
+    return [
+      APIObjectReference("v1", "ServiceAccount", namespace: namespace, name: name).makeObject()
+    ]
       + roleAndBinding(name, in: namespace, rules, for: subject)
   }
 
@@ -37,7 +39,7 @@ enum RBAC {
     _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
   ) -> [JSONValue] {
     let kind = namespace == nil ? "ClusterRole" : "Role"
-    let role = ObjectAddress(group + "/v1", kind, namespace: namespace, name: name)
+    let role = APIObjectReference(group + "/v1", kind, namespace: namespace, name: name)
     return [
       role.makeObject(["rules": rules]), binding(name, in: namespace, to: name, for: subject),
     ]
@@ -48,7 +50,8 @@ enum RBAC {
     _ name: String, in namespace: String?, to role: String, for subject: JSONValue
   ) -> JSONValue {
     let kind = namespace == nil ? "ClusterRole" : "Role"
-    let address = ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name)
+    let address = APIObjectReference(
+      group + "/v1", kind + "Binding", namespace: namespace, name: name)
     return address.makeObject([
       "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(role)],
       "subjects": [subject],
@@ -66,13 +69,15 @@ enum RBAC {
       ("edit", ["create", "update", "patch", "delete", "deletecollection"]),
     ]
     return additions.map { role, verbs in
-      ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").makeObject([
-        "metadata": ["labels": ["\(group)/aggregate-to-\(role)": "true"]],
-        "rules": [
-          rule(
-            .string(apiGroup), .array(resources.elements + (role == "view" ? readOnly : [])), verbs)
-        ],
-      ])
+      APIObjectReference(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").makeObject(
+        [
+          "metadata": ["labels": ["\(group)/aggregate-to-\(role)": "true"]],
+          "rules": [
+            rule(
+              .string(apiGroup), .array(resources.elements + (role == "view" ? readOnly : [])),
+              verbs)
+          ],
+        ])
     }
   }
 }

@@ -74,20 +74,21 @@ public final class ImageBuilder {
       var base = try parent?.id ?? pullImage(plan.base, platform: plan.platform)
       var configuration = try self.configuration(of: base)
       if !configuration.at("OnBuild").elements.isEmpty {
-        base = try runner(for: plan.triggerStep, on: base).runTriggers(arguments: spec.arguments)
+        base = try makeStepRunner(for: plan.triggerStep, on: base).runOnBuildTriggers(
+          arguments: spec.arguments)
         configuration = try self.configuration(of: base)
       }
       try plan.planSteps(on: configuration, parent: parent?.plan)
       return try removingVolumes(from: base, configuration)
     }
     for step in plan.steps {
-      id = try withErrorContext(step.title, line: step.line, runner(for: step, on: id).run)
+      id = try withErrorContext(step.title, line: step.line, makeStepRunner(for: step, on: id).run)
     }
     stages[index] = (id, plan)
     return (id, plan)
   }
 
-  private func runner(for step: BuildStep, on parent: String) -> StepRunner {
+  private func makeStepRunner(for step: BuildStep, on parent: String) -> StepRunner {
     StepRunner(
       step: step, parent: parent, context: context, cache: cache, usesCache: !spec.ignoresCache,
       resolve: resolveImageID, report: report)

@@ -36,7 +36,9 @@ struct SourceTree {
   }
 
   /// Copies the files that the instruction selects to `target`, and returns their paths there.
-  func select(_ sources: [String], for copy: BuildStep.CopyInstruction, into target: String) throws
+  func copySelectedFiles(
+    _ sources: [String], for copy: BuildStep.CopyInstruction, into target: String
+  ) throws
     -> [String]
   {
     let excludes = try IgnoreRules(copy.excludes.joined(separator: "\n"))

@@ -88,7 +88,7 @@ struct StepRunner {
   }
 
   /// Runs the parent's `ONBUILD` instructions, which may read any file of the context.
-  func runTriggers(arguments: [String: String]) throws -> String {
+  func runOnBuildTriggers(arguments: [String: String]) throws -> String {
     let flags = arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
     return try cachedImageID(flags + [context.digest(of: [""])]) {
       try buildImage([], flags: flags)
@@ -141,7 +141,7 @@ struct StepRunner {
     guard let from = copy.from else {
       if copy.needsSelection {
         return try buildCopyLayer(
-          copy, staged: context.select(paths, for: copy, into: Self.staging))
+          copy, staged: context.copySelectedFiles(paths, for: copy, into: Self.staging))
       }
       // buildah fails for a wildcard without a match, which Docker uses for optional files.
       let present = try paths.filter { try !context.matchingPaths($0).isEmpty }
@@ -159,7 +159,8 @@ struct StepRunner {
     // file owners.
     let containers = try [from, "scratch"].map { try cache.runBuildah("from", "--pull-never", $0) }
     let roots = try containers.map { try cache.runBuildah("mount", $0) }
-    let selected = try SourceTree(root: roots[0]).select(paths, for: copy, into: roots[1])
+    let selected = try SourceTree(root: roots[0]).copySelectedFiles(
+      paths, for: copy, into: roots[1])
     if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, roots[1]]) }
     var plain = copy
     plain.from = try cache.runBuildah("commit", "--quiet", containers[1])

@@ -25,7 +25,7 @@ extension APIClient {
     let job = try await startBuild(of: spec, in: namespace, progress: progress)
     let run: StepJobState?
     do {
-      run = try await followStep(job, report: progress) { pod, container in
+      run = try await followStepJob(job, report: progress) { pod, container in
         guard container == "receive" else { return }
         progress("sending \(context.summary)")
         try await attach(to: container, ofPod: pod, sending: context.archive)
@@ -35,7 +35,7 @@ extension APIClient {
       throw error
     }
     try await perform(.delete(job))
-    if let message = run?.result(of: "build") { return BuildResult(message) }
+    if let message = run?.terminationMessage(of: "build") { return BuildResult(message) }
     guard case .failed(let reason, _) = run?.outcome else {
       throw BuildFailure("\(job) was deleted before the build completed")
     }
@@ -43,7 +43,7 @@ extension APIClient {
   }
 
   /// Reads the ConfigMap of `BuildToolsImage`. Throws if the add-on `pipelines` is not enabled.
-  public func fetchToolbox() async throws -> BuildToolsImage {
+  public func fetchBuildToolsImage() async throws -> BuildToolsImage {
     do {
       if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) {
         return found
@@ -58,9 +58,9 @@ extension APIClient {
   }
 
   private func startBuild(of spec: BuildSpec, in namespace: String, progress: (String) -> Void)
-    async throws -> ObjectAddress
+    async throws -> APIObjectReference
   {
-    let toolbox = try await fetchToolbox()
+    let toolbox = try await fetchBuildToolsImage()
     var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
@@ -68,7 +68,7 @@ extension APIClient {
       containers: [toolbox.receiver, toolbox.builderContainer(of: sent, namespace: namespace)])
     step.timeoutSeconds = 3600
     let account = try await get(
-      ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: "default").path)
+      APIObjectReference("v1", "ServiceAccount", namespace: namespace, name: "default").path)
     step.pullSecrets =
       account?.at("imagePullSecrets").elements.compactMap { $0["name"]?.string } ?? []
     do {
@@ -80,7 +80,7 @@ extension APIClient {
       progress("building without a cache: \(error)")
     }
     let name = "build-" + String(Machine.randomUInt64() >> 24, radix: 36)
-    let job = ObjectAddress("batch/v1", "Job", namespace: namespace, name: name)
+    let job = APIObjectReference("batch/v1", "Job", namespace: namespace, name: name)
     // The TTL deletes the Job if this process is killed.
     let fields = step.jobFields(with: toolbox).merging(["spec": ["ttlSecondsAfterFinished": 300]])
     try await perform(.create(job, fields))

@@ -10,12 +10,13 @@ extension APIClient {
   /// `prepare` is called with the pod's path and a container's name before that container's log is
   /// read. Returns nil if the Job was deleted.
   @discardableResult
-  public func followStep(
-    _ job: ObjectAddress, report: (String) -> Void,
+  public func followStepJob(
+    _ job: APIObjectReference, report: (String) -> Void,
     prepare: (_ pod: String, _ container: String) async throws -> Void = { _, _ in }
   ) async throws -> StepJobState? {
-    let pods = ObjectAddress("v1", "Pod", namespace: job.namespace, name: "").collectionPath
-    let events = ObjectAddress("v1", "Event", namespace: job.namespace, name: "").collectionPath
+    let pods = APIObjectReference("v1", "Pod", namespace: job.namespace, name: "").collectionPath
+    let events = APIObjectReference("v1", "Event", namespace: job.namespace, name: "")
+      .collectionPath
     let paths = [
       job.watchPath, "\(pods)?labelSelector=job-name%3D\(job.name)",
       // Only an Event shows that a quota or a policy rejected the pod.

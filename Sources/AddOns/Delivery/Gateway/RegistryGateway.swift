@@ -16,7 +16,7 @@ public final class RegistryGateway {
   let loop: EventLoop
   let registrySettings: ChannelSettings
   private let podSettings: ChannelSettings
-  private let secret: ObjectAddress
+  private let secret: APIObjectReference
   private let client: APIClient
   private let logger: Logger
   private var listener: TCPListener?
@@ -29,7 +29,7 @@ public final class RegistryGateway {
   /// The directory must contain `ca.crt`, `serving.crt` and `serving.key`. The Secret contains the
   /// registry password.
   public init(
-    certificates directory: String, secret: ObjectAddress, client: APIClient, loop: EventLoop,
+    certificates directory: String, secret: APIObjectReference, client: APIClient, loop: EventLoop,
     logger: Logger
   ) throws {
     let credentials = TLSCredentials(
@@ -51,7 +51,7 @@ public final class RegistryGateway {
     listener = try TCPListener(on: address, loop: loop) { [self] socket, peer in
       guard connectionCounts[peer.host, default: 0] < Self.connectionsPerPeerMax else { return }
       do {
-        let exchange = GatewayExchange(gateway: self)
+        let exchange = GatewayRequestRelay(gateway: self)
         exchange.pod = try Channel(
           accepting: socket, peer: peer, loop: loop, settings: podSettings, delegate: exchange)
         connectionCounts[peer.host, default: 0] += 1
@@ -67,7 +67,7 @@ public final class RegistryGateway {
 
   /// Authenticates and authorizes the request with a TokenReview, and then makes the exchange
   /// forward or reject it.
-  func authorize(_ request: GatewayRequest, of exchange: GatewayExchange) {
+  func authorize(_ request: GatewayRequest, of exchange: GatewayRequestRelay) {
     let exchange = LoopBound(exchange, on: loop)
     Task(executorPreference: loop) { [client, secret] in
       do {

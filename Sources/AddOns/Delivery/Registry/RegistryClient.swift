@@ -32,7 +32,9 @@ public struct RegistryClient: Sendable {
 
   /// Pushes an image from the directory under the path and tag of `name`. Blobs that the repository
   /// already has are skipped.
-  public func push(_ image: StoredImage, of directory: ImageDirectory, as name: ImageReference)
+  public func push(
+    _ image: ImageCatalogEntry, of directory: ImageDirectory, as name: ImageReference
+  )
     async throws
   {
     let repository = "\(Self.origin)/v2/\(name.path)"

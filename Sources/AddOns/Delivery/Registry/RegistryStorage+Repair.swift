@@ -18,7 +18,7 @@ extension RegistryStorage {
     for tag in try tagDirectories() where try isEmpty(currentLinkPath(of: tag)) {
       // Restore the tag from the last entry of its history, which the server writes just before it
       // moves the tag.
-      torn += try history(of: tag).suffix(1).map { (currentLinkPath(of: tag), $0.digest) }
+      torn += try tagHistory(of: tag).suffix(1).map { (currentLinkPath(of: tag), $0.digest) }
     }
     for (link, digest) in torn {
       try Files.replace(link, with: Bytes(digest.description), mode: 0o644)

@@ -43,7 +43,7 @@ struct RegistryStorage {
     }
     inventory.tags = try tagDirectories().map {
       RegistryInventory.Tag(
-        current: try target(of: currentLinkPath(of: $0)), history: try history(of: $0))
+        current: try linkedDigest(of: currentLinkPath(of: $0)), history: try tagHistory(of: $0))
     }
     return inventory
   }
@@ -71,7 +71,9 @@ struct RegistryStorage {
   }
 
   func blobDirectories() throws -> [DigestDirectory] {
-    try children(of: root + "/blobs/sha256").flatMap(entries).filter { Files.exists($0.data) }
+    try children(of: root + "/blobs/sha256").flatMap(digestDirectories).filter {
+      Files.exists($0.data)
+    }
   }
 
   /// Lists the directories of all links except the tags' current links. Manifest links come first.
@@ -79,7 +81,7 @@ struct RegistryStorage {
     let directories =
       try tagDirectories().map { $0 + "/index/sha256" }
       + repositories().map { $0 + "/_layers/sha256" }
-    return try revisionDirectories() + directories.flatMap(entries)
+    return try revisionDirectories() + directories.flatMap(digestDirectories)
   }
 
   func tagDirectories() throws -> [String] {
@@ -89,19 +91,19 @@ struct RegistryStorage {
   func currentLinkPath(of tag: String) -> String { tag + "/current/link" }
 
   /// Lists every digest that a tag has referred to, oldest first.
-  func history(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
-    try entries(in: tag + "/index/sha256").filter { Files.exists($0.link) }
+  func tagHistory(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
+    try digestDirectories(in: tag + "/index/sha256").filter { Files.exists($0.link) }
       .map { (digest: $0.digest, since: try modificationTime(of: $0.link)) }.sorted {
         $0.since < $1.since
       }
   }
 
-  private func target(of link: String) throws -> ContentDigest? {
+  private func linkedDigest(of link: String) throws -> ContentDigest? {
     Files.exists(link) ? ContentDigest(try Files.read(link).text) : nil
   }
 
   private func revisionDirectories() throws -> [DigestDirectory] {
-    try repositories().flatMap { try entries(in: $0 + "/_manifests/revisions/sha256") }
+    try repositories().flatMap { try digestDirectories(in: $0 + "/_manifests/revisions/sha256") }
   }
 
   /// Lists the repositories recursively. A repository's name may contain slashes, and no component
@@ -112,7 +114,7 @@ struct RegistryStorage {
     return try inner + inner.flatMap { try repositories(below: $0) }
   }
 
-  private func entries(in directory: String) throws -> [DigestDirectory] {
+  private func digestDirectories(in directory: String) throws -> [DigestDirectory] {
     try children(of: directory).compactMap { path in
       ContentDigest("sha256:" + path.suffix(64)).map { DigestDirectory(digest: $0, path: path) }
     }

@@ -18,7 +18,7 @@ public struct BuildToolsImage: Hashable, Sendable {
     "the pipelines add-on is out of date; run: keelson addon enable pipelines"
 
   public static let namespace = "keelson-pipelines"
-  public static let address = ObjectAddress(
+  public static let address = APIObjectReference(
     "v1", "ConfigMap", namespace: namespace, name: "toolbox")
   /// The host name of the Service through which Jobs reach the registry.
   public static let gateway = "gateway.\(namespace).svc"
@@ -45,9 +45,9 @@ public struct BuildToolsImage: Hashable, Sendable {
 
   /// Returns the address of the claim for a namespace's build cache. The name depends on the
   /// add-on's host, because the volume cannot move to another host.
-  public func cacheClaim(in namespace: String) -> ObjectAddress {
+  public func cacheClaim(in namespace: String) -> APIObjectReference {
     let host = String(CRC32C.checksum(Bytes(nodes.first ?? "")), radix: 16)
-    return ObjectAddress(
+    return APIObjectReference(
       "v1", "PersistentVolumeClaim", namespace: namespace, name: "build-cache-\(host)")
   }
 

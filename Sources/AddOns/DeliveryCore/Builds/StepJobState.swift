@@ -35,7 +35,7 @@ public struct StepJobState: Sendable {
   /// The containers that have a log, in start order, excluding sidecars.
   public var startedContainers: [String] { statuses.filter { $0.state.waiting == nil }.map(\.name) }
 
-  public func result(of container: String) -> String? {
+  public func terminationMessage(of container: String) -> String? {
     let end = statuses.first { $0.name == container }?.state.terminated
     return end?.exitCode == 0 ? end?.message.nonEmpty : nil
   }

@@ -79,21 +79,21 @@ struct DockerfileVariableExpander {
         throw instruction.makeError("\(name) is not set\(word.isEmpty ? "" : ": ")\(word)")
       }
       return value
-    case "#": return try replacing(word, in: value, isGreedy: isDoubled) { "^" + $0 }
+    case "#": return try replacingGlob(word, in: value, isGreedy: isDoubled) { "^" + $0 }
     case "%":
-      let reversed = try replacing(
+      let reversed = try replacingGlob(
         String(word.reversed()), in: String(value.reversed()), isGreedy: isDoubled
       ) { "^" + $0 }
       return String(reversed.reversed())
     default:
       let replacement = try readExpandedText(until: "}", depth: depth)
-      return try replacing(
+      return try replacingGlob(
         word, in: value, with: replacement, limit: isDoubled ? 1000 : 1, isGreedy: true
       ) { $0 }
     }
   }
 
-  private func replacing(
+  private func replacingGlob(
     _ glob: String, in value: String, with replacement: String = "", limit: Int = 1, isGreedy: Bool,
     anchor: (String) -> String
   ) throws(Dockerfile.Failure) -> String {

@@ -7,7 +7,7 @@ public import ReconcilerKit
 
 /// Watches each pipeline's repository, and moves its releases through their stages.
 public struct PipelineController: Controller, Sendable {
-  public let collections: [FollowedCollection] = [
+  public let collections: [WatchedCollection] = [
     Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,
     .rollouts.optional, .caches, .accounts, .namespaces,
   ]
@@ -37,7 +37,7 @@ public struct PipelineController: Controller, Sendable {
       + (key.kind == releases ? [.object(key)] : [])
   }
 
-  public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
+  public mutating func writesFinished(for subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure, [400, 403, 422].contains(failure.status) {
       rejections[key, default: [:]][subject] = failure.description
     } else {
@@ -59,7 +59,8 @@ public struct PipelineController: Controller, Sendable {
     else { return step }
     let object = JSONValue.object(stored.json)
     if objectKey.kind == Pipeline.collection.storeKind {
-      let view = PipelineView(pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
+      let view = PipelineSnapshot(
+        pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
       planWrites(view, rejections: rejections[key] ?? [:], into: &step)
     } else if object.at("status").isNull {
       var orphan = Release(object)
@@ -73,7 +74,7 @@ public struct PipelineController: Controller, Sendable {
   }
 
   private func planWrites(
-    _ view: PipelineView, rejections: [String: String], into step: inout ReconcileResult
+    _ view: PipelineSnapshot, rejections: [String: String], into step: inout ReconcileResult
   ) {
     let pipeline = view.pipeline
     let releases = pipeline.releases(

@@ -10,12 +10,12 @@ import KubeClientCore
 struct PipelinePlan {
   private(set) var writes: [APIWrite] = []
   private(set) var wakeTime: WallTime?
-  private let view: PipelineView
+  private let view: PipelineSnapshot
   private let releases: [Release]
-  private var watch: WatcherStatus
+  private var watch: GitPollingStatus
 
   /// The part of the status that persists from one Job that polls the repository to the next.
-  private struct WatcherStatus {
+  private struct GitPollingStatus {
     /// The sequence number of the current polling Job, which is part of its name.
     var round: Int64
     var commit: String?
@@ -28,39 +28,39 @@ struct PipelinePlan {
   private var pipeline: Pipeline { view.pipeline }
   private var watcherName: String { pipeline.object.jobName(for: "watch-\(watch.round)") }
 
-  init(_ view: PipelineView, releases: [Release], rejection: String?) {
+  init(_ view: PipelineSnapshot, releases: [Release], rejection: String?) {
     let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
     self.view = view
     self.releases = releases
-    watch = WatcherStatus(
+    watch = GitPollingStatus(
       round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
       failure: stored["failure"]?.string)
     var blocker = rejection
     if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
-      startNextWatchRound(failure: nil)
+      startNextPollingRound(failure: nil)
     } else if let run = view.jobState(ofJob: watcherName) {
-      handleWatcherOutcome(run)
+      handlePollingJobOutcome(run)
       if case .running(let text?) = run.outcome { blocker = text }
     }
     let status = pipelineStatus(problem: blocker ?? watch.failure)
     if status != object.at("status") {
       writes.append(.replaceStatus(pipeline.address, status, observed: object))
     }
-    replaceWatchers()
+    replacePollingJobs()
   }
 
-  private mutating func handleWatcherOutcome(_ run: StepJobState) {
+  private mutating func handlePollingJobOutcome(_ run: StepJobState) {
     switch run.outcome {
     case .running: break
     case .succeeded:
-      let (commit, newest) = (run.result(of: "watch"), releases.last)
+      let (commit, newest) = (run.terminationMessage(of: "watch"), releases.last)
       // Skip a commit that already has a release. A webhook may have created the release, or an
       // earlier reconciliation may have been interrupted after creating it.
       if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
         writes.append(pipeline.releaseCreationWrite(of: commit, after: releases))
       }
       watch.commit = commit
-      startNextWatchRound(failure: nil)
+      startNextPollingRound(failure: nil)
     case .failed(let reason, let lastLines):
       let failure = (lastLines ?? reason).split(byte: "\n").joined(separator: " ")
       if watch.failure == nil {
@@ -69,7 +69,7 @@ struct PipelinePlan {
         wakeTime = retryTime
         return
       }
-      startNextWatchRound(failure: failure)
+      startNextPollingRound(failure: failure)
     }
   }
 
@@ -79,15 +79,15 @@ struct PipelinePlan {
     return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
-  private mutating func startNextWatchRound(failure: String?) {
+  private mutating func startNextPollingRound(failure: String?) {
     watch.round += 1
     watch.failure = failure
   }
 
-  private mutating func replaceWatchers() {
+  private mutating func replacePollingJobs() {
     let watchers = view.cache.objects(of: .jobs, in: pipeline.namespace)
       .filter { $0.label(PipelineJobs.watcherLabel) == pipeline.name }
-      .compactMap(ObjectAddress.init(of:))
+      .compactMap(APIObjectReference.init(of:))
     writes += watchers.filter { $0.name != watcherName }.map(APIWrite.delete)
     guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
       return
@@ -96,8 +96,8 @@ struct PipelinePlan {
     // The watcher after a failure retries errors, and exits as soon as it reads any commit.
     let job =
       watch.failure == nil
-      ? view.jobs.watcherJob(known: watch.commit, tries: 1)
-      : view.jobs.watcherJob(known: nil, tries: 10)
+      ? view.jobs.gitPollingJob(known: watch.commit, tries: 1)
+      : view.jobs.gitPollingJob(known: nil, tries: 10)
     writes.append(view.jobCreationWrite(job, named: watcherName, owner: pipeline.object))
   }
 

@@ -10,12 +10,13 @@ import KubeClientCore
 struct ReleasePlan {
   private(set) var writes: [APIWrite] = []
   private var release: Release
-  private let view: PipelineView
+  private let view: PipelineSnapshot
   /// The reason why the API server rejected this release's last writes.
   private let rejection: String?
 
   init(
-    _ stored: Release, decision: ReleaseQueue.Decision, rejection: String?, in view: PipelineView
+    _ stored: Release, decision: ReleaseQueue.ReleaseDecision, rejection: String?,
+    in view: PipelineSnapshot
   ) {
     release = stored
     self.view = view
@@ -24,7 +25,7 @@ struct ReleasePlan {
     case .expired: writes = [.delete(stored.address)]
     case .waiting(let other): release.status.message = "waiting for \(other), an earlier release"
     case .superseded(let other): supersede(by: other)
-    case .proceed: if stored.status.phase.isFinal { sendNotification() } else { advanceRelease() }
+    case .proceed: if stored.status.phase.isFinal { sendNotification() } else { reconcileStages() }
     }
     guard release.status != stored.status else { return }
     writes += release.statusWrites
@@ -36,7 +37,7 @@ struct ReleasePlan {
 
   // MARK: - Stages
 
-  private mutating func advanceRelease() {
+  private mutating func reconcileStages() {
     let stages = view.pipeline.stages
     release.status.stages = stages.map { release.status[$0] }
     guard let index = release.status.stages.firstIndex(where: { $0.phase != .succeeded }) else {
@@ -69,7 +70,7 @@ struct ReleasePlan {
     switch stage {
     case .build: job = view.buildJob(release)
     case .test(let test): job = view.jobs.testJob(test, of: release)
-    case .deliver: job = view.jobs.deliveryJob(release)
+    case .deliver: job = view.jobs.imageTaggingJob(release)
     case .approve:
       let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
       return release.isApproved
@@ -85,13 +86,13 @@ struct ReleasePlan {
       return run(test: job, named: name, in: view.pipeline.testNamespace)
     }
     if stage == .build, let run = view.jobState(ofJob: name) {
-      release.status.commit = run.result(of: "fetch").flatMap(GitCommit.init(log:))
-      release.status.image = run.result(of: "build").map { BuildResult($0).image }
+      release.status.commit = run.terminationMessage(of: "fetch").flatMap(GitCommit.init(log:))
+      release.status.image = run.terminationMessage(of: "build").map { BuildResult($0).image }
     }
-    return run(job, named: name)
+    return ensureJob(job, named: name)
   }
 
-  private mutating func run(_ job: StepJob, named name: String) -> StepOutcome {
+  private mutating func ensureJob(_ job: StepJob, named name: String) -> StepOutcome {
     view.jobState(ofJob: name)?.outcome
       ?? submitWrite(view.jobCreationWrite(job, named: name, owner: release.object))
   }
@@ -111,7 +112,7 @@ struct ReleasePlan {
       "spec": ["ttlSecondsAfterFinished": 86_400]
     ])
     return view.jobState(ofJob: name, in: namespace)?.outcome
-      ?? submitWrite(.create(FollowedCollection.jobs.address(of: name, in: namespace), fields))
+      ?? submitWrite(.create(WatchedCollection.jobs.address(of: name, in: namespace), fields))
   }
 
   private mutating func submitWrite(_ write: APIWrite) -> StepOutcome {
@@ -122,7 +123,7 @@ struct ReleasePlan {
 
   private mutating func deploy() -> StepOutcome {
     let target = view.pipeline.spec.at("deploy")
-    let collection: FollowedCollection =
+    let collection: WatchedCollection =
       target["kind"] == "Rollout" ? .rollouts.optional : .deployments
     let address = collection.address(of: target["name"]?.string ?? "", in: view.pipeline.namespace)
     guard let object = view.object(of: collection, named: address.name) else {
@@ -168,7 +169,8 @@ struct ReleasePlan {
 
   private mutating func sendNotification() {
     guard release.status.notification == .running else { return }
-    switch run(view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify"))
+    switch ensureJob(
+      view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify"))
     {
     case .running: break
     case .succeeded: release.status.notification = .succeeded

@@ -6,7 +6,7 @@ struct ReleaseQueue {
   private let releases: [Release]
   private let historyLimit: Int
 
-  enum Decision: Equatable {
+  enum ReleaseDecision: Equatable {
     case proceed
     case waiting(String)
     case superseded(by: String)
@@ -20,7 +20,7 @@ struct ReleaseQueue {
     self.historyLimit = historyLimit
   }
 
-  func decision(at index: Int) -> Decision {
+  func decision(at index: Int) -> ReleaseDecision {
     let (status, newer) = (releases[index].status, releases[(index + 1)...])
     if status.isIdle, newer.count(where: \.status.isIdle) >= historyLimit {
       // The last successful release is retained, because it records what is running.

@@ -21,7 +21,7 @@ public struct ComposeUpOperation: Sendable {
   private var untouched: [ServiceWorkload] = []
   /// The workloads to recreate. Each is deleted only immediately before it is created again, so
   /// that its containers' files are preserved.
-  private var rerun: [ObjectAddress] = []
+  private var rerun: [APIObjectReference] = []
 
   public init(_ translation: ProjectTranslation, by projectClient: ProjectClient) async throws {
     self.projectClient = projectClient
@@ -123,7 +123,7 @@ public struct ComposeUpOperation: Sendable {
     for claim in translation.claims where !inventory.containsObject(claim) {
       let stored = try await projectClient.client.get(claim.address.path)
       guard let name = stored?.at("spec", "volumeName").string else { continue }
-      let address = ObjectAddress("v1", "PersistentVolume", name: name)
+      let address = APIObjectReference("v1", "PersistentVolume", name: name)
       let volume = try await projectClient.listIfPermitted(address.watchPath).first
       guard volume?.annotation("keelson.dev/size-not-enforced") == nil else { continue }
       let verb = volume == nil ? "may be" : "is"
@@ -142,7 +142,7 @@ public struct ComposeUpOperation: Sendable {
     for claim in translation.claims where !inventory.containsObject(claim) {
       try await projectClient.apply(claim)
     }
-    for (claim, patch) in inventory.namePatches(for: translation) {
+    for (claim, patch) in inventory.volumeNamePatches(for: translation) {
       try await projectClient.client.patch(claim.path, merging: patch)
     }
     for service in project.services { try await initializeVolumes(of: service) }
@@ -157,7 +157,7 @@ public struct ComposeUpOperation: Sendable {
     }
     // Also check a pod, because Pod Security Admission accepts every workload and rejects only its
     // pods.
-    let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
+    let pod = APIObjectReference("v1", "Pod", namespace: projectClient.name, name: desired.name)
       .makeObject(desired.at("spec", "template"))
     if exists, service.replicas > 0,
       let reason = await projectClient.rejectionReason(of: pod, isReplacement: true),
@@ -193,7 +193,7 @@ public struct ComposeUpOperation: Sendable {
           try await waitFor(dependency.condition, of: other)
         } else if let other = untouched.first(where: { $0.name == dependency.service }) {
           try await projectClient.waitFor(
-            ServiceWaitTarget(dependency.condition, of: other), at: other.name)
+            ServiceWaitCondition(dependency.condition, of: other), at: other.name)
         }
       } catch let finding as ComposeFinding where !dependency.isRequired {
         projectClient.report("warning: \(finding)")
@@ -201,15 +201,15 @@ public struct ComposeUpOperation: Sendable {
     }
     let existing = workloads.first { $0.address.name == service.objectName }
     let name = retainedFilesName(of: service) ?? Hex.zeroPadded(Machine.randomUInt64())
-    let desired = translation.workloadWithControlSettings(of: service, filesName: name)
+    let desired = translation.workloadWithExecAndStopSettings(of: service, filesName: name)
     if let existing, rerun.contains(existing.address) {
       try await projectClient.removeKeepingFiles(existing)
     } else if let existing, retainedFilesName(of: service) != nil,
       existing.inPlaceUpdateWrite(to: desired) == nil
     {
-      try await projectClient.reserveFiles(ofActive: existing, before: "updated")
+      try await projectClient.preserveContainerFiles(ofActive: existing, before: "updated")
     }
-    for write in existing?.scaleDownOrderWrites(to: service.replicas) ?? [] {
+    for write in existing?.podDeletionCostWrites(to: service.replicas) ?? [] {
       do { try await projectClient.client.perform(write) } catch {
         if error.status != 404 { throw error }
       }
@@ -241,7 +241,7 @@ public struct ComposeUpOperation: Sendable {
   }
 
   private func waitFor(_ condition: ServiceDependency.Condition, of service: Service) async throws {
-    let goal = ServiceWaitTarget(
+    let goal = ServiceWaitCondition(
       condition, of: service, workload: translation.workload(of: service))
     try await projectClient.waitFor(
       goal, at: "\(service.field.location): \(service.name)", named: service.name)

@@ -43,7 +43,7 @@ extension ProjectClient {
       try await apply(images.configMap(in: name))
     }
     var built = project
-    images.assign(to: &built)
+    images.assignImages(to: &built)
     if let unbuilt = built.services.first(where: { $0.image == nil }) {
       throw unbuilt.field.error("the image has not been built; run `keelson compose build`")
     }

@@ -24,7 +24,9 @@ extension ProjectClient {
 
   /// Creates the placeholder pod that preserves a running service's files. Does nothing if a quota
   /// allows that pod only after the service's pods are deleted.
-  func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
+  func preserveContainerFiles(ofActive workload: ServiceWorkload, before change: String)
+    async throws
+  {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
       try await ensurePlaceholderPod(pod, waitsForQuota: false)
@@ -34,7 +36,7 @@ extension ProjectClient {
   }
 
   /// Creates the placeholder pod that preserves a stopped service's files, if it does not exist.
-  func reserveFiles(ofStopped workload: ServiceWorkload) async throws {
+  func preserveContainerFiles(ofStopped workload: ServiceWorkload) async throws {
     guard let pod = workload.placeholder, try await !updatePlaceholder(pod) else { return }
     if workload.isStopped {
       report(

@@ -8,12 +8,12 @@ import Objects
 
 extension ProjectClient {
   /// Waits until a service reaches `goal`. Error messages start with `location`.
-  func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil)
+  func waitFor(_ goal: ServiceWaitCondition, at location: String, named name: String? = nil)
     async throws
   {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
-    var progress: ServiceWaitTarget.Progress
+    var progress: ServiceWaitCondition.Progress
     repeat {
       let limit = max(.seconds(2), min(interval, deadline - Machine.now()))
       progress = try await self.waitForProgress(of: goal, within: limit) {
@@ -38,7 +38,8 @@ extension ProjectClient {
   }
 
   /// Waits for a controller to create the missing pod. Fails if the server rejects that pod.
-  private func awaitPod(of goal: ServiceWaitTarget) async throws -> ServiceWaitTarget.Progress {
+  private func awaitPod(of goal: ServiceWaitCondition) async throws -> ServiceWaitCondition.Progress
+  {
     let progress = try await waitForProgress(of: goal, within: Self.quotaDelayMax) {
       $0 != .missingPod
     }
@@ -55,7 +56,7 @@ extension ProjectClient {
 
   /// Returns the message of a health check that has failed at least `count` times. The count is
   /// read from Events, because the pod status does not have it.
-  private func healthCheckFailureMessage(of goal: ServiceWaitTarget, atLeast count: Int64)
+  private func healthCheckFailureMessage(of goal: ServiceWaitCondition, atLeast count: Int64)
     async throws -> String?
   {
     for pod in try await client.list(listPath("pods", of: [goal.service]))
@@ -73,7 +74,7 @@ extension ProjectClient {
   /// Waits until the services are healthy or running, and fails as soon as one of them fails.
   public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
     try await forEachConcurrently(workloads) { workload in
-      let goal = ServiceWaitTarget(.healthy, of: workload)
+      let goal = ServiceWaitCondition(.healthy, of: workload)
       // Watch for a second first, because a container that fails immediately is briefly reported as
       // running.
       let early = try await waitForProgress(of: goal, within: .seconds(1)) {
@@ -86,7 +87,7 @@ extension ProjectClient {
     }
     // A service may have failed while another was still starting.
     let containers = try await client.list(listPath("pods", of: [])).map(Container.init)
-    for goal in workloads.map({ ServiceWaitTarget(.healthy, of: $0) }) {
+    for goal in workloads.map({ ServiceWaitCondition(.healthy, of: $0) }) {
       if case .failed(let reason) = goal.progress(containers) {
         throw ComposeFinding(at: goal.service, "not \(goal.stateName): \(reason)")
       }
@@ -94,9 +95,9 @@ extension ProjectClient {
   }
 
   private func waitForProgress(
-    of goal: ServiceWaitTarget, within limit: Duration,
-    until isFinal: (ServiceWaitTarget.Progress) -> Bool
-  ) async throws -> ServiceWaitTarget.Progress {
+    of goal: ServiceWaitCondition, within limit: Duration,
+    until isFinal: (ServiceWaitCondition.Progress) -> Bool
+  ) async throws -> ServiceWaitCondition.Progress {
     var progress = goal.progress([])
     _ = try await client.wait(
       for: listPath("pods", of: [goal.service]), within: min(limit, timeout)

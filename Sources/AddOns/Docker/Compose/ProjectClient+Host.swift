@@ -6,8 +6,8 @@ import Linux
 
 extension ProjectClient {
   /// Returns the named node or, without a name, the node that has an address of this host, if any.
-  public func node(named name: String?) async throws -> HostNode? {
-    let nodes = try await listIfPermitted("/api/v1/nodes").map(HostNode.init)
+  public func node(named name: String?) async throws -> ComposeProjectNode? {
+    let nodes = try await listIfPermitted("/api/v1/nodes").map(ComposeProjectNode.init)
     guard let name else { return nodes.first(where: \.isThisHost) }
     guard let node = nodes.first(where: { $0.name == name }) else {
       throw ComposeFinding(
@@ -26,7 +26,7 @@ extension ProjectClient {
         }
       }
       guard let name = service.runtimeClass else { continue }
-      let runtimeClass = ObjectAddress("node.k8s.io/v1", "RuntimeClass", name: name)
+      let runtimeClass = APIObjectReference("node.k8s.io/v1", "RuntimeClass", name: name)
       if try await client.get(runtimeClass.path) == nil {
         findings.append(
           service.field.error("unknown runtime \(name); create a RuntimeClass with this name"))
@@ -69,7 +69,7 @@ extension ProjectClient {
   }
 }
 
-extension HostNode {
+extension ComposeProjectNode {
   /// Whether the node is this host. This is tested by binding the node's address, which only the
   /// host that has the address can do.
   fileprivate var isThisHost: Bool {

@@ -19,7 +19,7 @@ extension ProjectClient {
   }
 
   /// Deletes a pod that a Compose command created, but not a user's pod of the same name.
-  func removeHelperPod(_ pod: ObjectAddress) async throws {
+  func removeHelperPod(_ pod: APIObjectReference) async throws {
     if try await client.get(pod.path)?.label(ComposeMetadata.project) == name {
       try await remove([pod])
     }
@@ -49,7 +49,7 @@ extension ProjectClient {
     for other in all {
       guard let condition = workload.dependencies[other.address.name], condition != .started
       else { continue }
-      try await waitFor(ServiceWaitTarget(condition, of: other), at: other.name)
+      try await waitFor(ServiceWaitCondition(condition, of: other), at: other.name)
     }
   }
 
@@ -72,8 +72,8 @@ extension ProjectClient {
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
         }
-        try await resume(suspend(workload), of: workload)
-        try await waitFor(ServiceWaitTarget(.started, of: workload), at: workload.name)
+        try await resume(suspendContainers(workload), of: workload)
+        try await waitFor(ServiceWaitCondition(.started, of: workload), at: workload.name)
       }
     }
   }
@@ -111,12 +111,12 @@ extension ProjectClient {
     } else {
       try await client.perform(workload.startWrite)
     }
-    try await waitFor(ServiceWaitTarget(.started, of: workload), at: workload.name)
+    try await waitFor(ServiceWaitCondition(.started, of: workload), at: workload.name)
     try await removeHelperPod(workload.placeholderAddress)
   }
 
   /// Makes the nodes stop the containers without restarting them, and returns their final states.
-  func suspend(_ workload: ServiceWorkload) async throws -> [Container] {
+  func suspendContainers(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
       try await setStopAnnotation(
         container, stop: .optionalString(graceSeconds ?? workload.graceSeconds))
@@ -144,7 +144,7 @@ extension ProjectClient {
     do {
       try await client.patch(
         path(of: container),
-        merging: ["metadata": ["annotations": [ContainerControl.stopAnnotation: stop]]])
+        merging: ["metadata": ["annotations": [DockerCompatibility.stopAnnotation: stop]]])
     } catch {
       guard error.status == 404 else { throw error }
     }

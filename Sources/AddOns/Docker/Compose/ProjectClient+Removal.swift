@@ -13,7 +13,9 @@ extension ProjectClient {
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
-  public func removeProjectObjects(_ declared: DeclaredNames?, withVolumes: Bool, withOrphans: Bool)
+  public func removeProjectObjects(
+    _ declared: DeclaredServicesAndVolumes?, withVolumes: Bool, withOrphans: Bool
+  )
     async throws
   {
     try await execute(
@@ -41,7 +43,9 @@ extension ProjectClient {
     let claims = try await client.list(
       "\(namespace.path)/persistentvolumeclaims?labelSelector=\(BuildToolsImage.label)")
     try await remove(
-      claims.map { ObjectAddress("v1", "PersistentVolumeClaim", namespace: name, name: $0.name) })
+      claims.map {
+        APIObjectReference("v1", "PersistentVolumeClaim", namespace: name, name: $0.name)
+      })
   }
 
   /// Removes the namespace if `up` created it and `remainingObject` returns nil.
@@ -59,7 +63,7 @@ extension ProjectClient {
 
   /// Deletes the objects and waits until they no longer exist. Pods are deleted first, while their
   /// DNS names, policies and files still exist.
-  func remove(_ addresses: [ObjectAddress]) async throws {
+  func remove(_ addresses: [APIObjectReference]) async throws {
     let workloads = addresses.filter { ProjectInventory.workloadKinds.contains($0.kind) }
     for address in workloads { try await client.perform(.delete(address)) }
     for address in workloads {
@@ -70,7 +74,7 @@ extension ProjectClient {
     for address in others { try await awaitDeletion(address.watchPath, of: address) }
   }
 
-  private func awaitDeletion(_ path: String, of address: ObjectAddress) async throws {
+  private func awaitDeletion(_ path: String, of address: APIObjectReference) async throws {
     guard try await client.wait(for: path, within: timeout, until: \.isEmpty) == nil else { return }
     throw ComposeFinding(
       at: "\(address)", "timed out waiting for deletion; run `keelson why` for details")

@@ -28,7 +28,7 @@ public struct ProjectClient: Sendable {
   /// The same client without progress messages.
   public var silent: ProjectClient { ProjectClient(client, name: name) { _ in } }
 
-  var namespace: ObjectAddress { ObjectAddress("v1", "Namespace", name: name) }
+  var namespace: APIObjectReference { APIObjectReference("v1", "Namespace", name: name) }
 
   /// Returns the API path that lists the pods or Services of the given Compose services, or those
   /// of the whole project if `services` is empty.
@@ -121,8 +121,10 @@ public struct ProjectClient: Sendable {
 
 extension JSONValue {
   /// Every object of a `ProjectTranslation` has an address.
-  var address: ObjectAddress {
-    guard let address = ObjectAddress(of: self) else { preconditionFailure("a nameless object") }
+  var address: APIObjectReference {
+    guard let address = APIObjectReference(of: self) else {
+      preconditionFailure("a nameless object")
+    }
     return address
   }
 }

@@ -12,7 +12,7 @@ extension SwarmSession {
     var state = before
     for orphan in orphans { state.releasePortsAndNames(orphan.spec) }
     for file in stack.files { try state.put(file) }
-    for plan in try state.plans(for: stack.specs) { try await validateWithDryRun(plan) }
+    for plan in try state.makeServicePlans(for: stack.specs) { try await validateWithDryRun(plan) }
 
     try await repairRoutingMesh(in: before)
     try await remove(orphans, in: before)
@@ -24,7 +24,7 @@ extension SwarmSession {
     }
     // Plan again, because the names of the copies of secrets and configs contain their resource
     // versions, which are known only now.
-    let plans = try state.plans(for: stack.specs)
+    let plans = try state.makeServicePlans(for: stack.specs)
     for plan in plans {
       let name = plan.spec.name
       output(

@@ -48,7 +48,9 @@ public struct SwarmSession: Sendable {
     return services.flatMap { SwarmTask.tasks(of: $0, among: pods) }
   }
 
-  public func files(_ kind: SwarmSecretOrConfig.Kind) async throws -> [SwarmSecretOrConfig] {
+  public func secretsOrConfigs(_ kind: SwarmSecretOrConfig.Kind) async throws
+    -> [SwarmSecretOrConfig]
+  {
     try await list(
       "v1", kind.objectKind, in: SwarmMetadata.defaultNamespace, labelled: SwarmMetadata.original
     ).map { SwarmSecretOrConfig(kind, object: $0) }
@@ -62,7 +64,7 @@ public struct SwarmSession: Sendable {
     state.supportingObjects = try await list(
       "networking.k8s.io/v1", "NetworkPolicy", labelled: SwarmMetadata.managed)
     for kind in SwarmSecretOrConfig.Kind.allCases {
-      state.files += try await files(kind)
+      state.files += try await secretsOrConfigs(kind)
       state.supportingObjects += try await list(
         "v1", kind.objectKind, labelled: SwarmMetadata.copyOf)
     }
@@ -72,7 +74,7 @@ public struct SwarmSession: Sendable {
   /// Creates the namespace if it is missing. Throws if it exists for another purpose, so that
   /// nothing is taken over.
   func ensureNamespace(named name: String) async throws {
-    let address = ObjectAddress("v1", "Namespace", name: name)
+    let address = APIObjectReference("v1", "Namespace", name: name)
     guard let existing = try await client.get(address.path) else {
       return try await projectClient(name).apply(
         address.makeObject(["metadata": ["labels": [SwarmMetadata.managed: ""]]]))
@@ -84,14 +86,14 @@ public struct SwarmSession: Sendable {
     ProjectClient(client, name: namespace, report: warn)
   }
 
-  func delete(_ addresses: [ObjectAddress]) async throws {
+  func delete(_ addresses: [APIObjectReference]) async throws {
     for address in addresses { try await client.delete(address.path) }
   }
 
   private func list(
     _ apiVersion: String, _ kind: String, in namespace: String? = nil, labelled label: String = ""
   ) async throws -> [JSONValue] {
-    let path = ObjectAddress(apiVersion, kind, namespace: namespace, name: "").collectionPath
+    let path = APIObjectReference(apiVersion, kind, namespace: namespace, name: "").collectionPath
     // List items have no `apiVersion` or `kind`.
     let type: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
     return try await client.list("\(path)?labelSelector=\(label)").map { $0.merging(type) }

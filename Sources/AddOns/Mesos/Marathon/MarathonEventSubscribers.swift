@@ -8,7 +8,7 @@ import Transport
 
 /// The open event streams of the clients of `/v2/events`.
 final class MarathonEventSubscribers {
-  private var readers: [(call: AddOnCall, types: Set<String>)] = []
+  private var readers: [(call: AddOnRequest, types: Set<String>)] = []
   private var heartbeat: RepeatingTimer?
 
   init(loop: EventLoop) {
@@ -19,7 +19,7 @@ final class MarathonEventSubscribers {
   }
 
   /// Sends all future events of these types to the call. An empty set selects all types.
-  func subscribe(_ call: AddOnCall, types: Set<String>) {
+  func subscribe(_ call: AddOnRequest, types: Set<String>) {
     let address = call.request.peer.host
     call.onClose = { [self] in
       readers.removeAll { $0.call === call }

@@ -17,7 +17,7 @@ public final class MarathonServer: AddOnService {
   private let client: APIClient
   private let loop: EventLoop
   /// The queued changes. The first one is in progress.
-  private var changes: [(call: AddOnCall, request: MarathonRequest)] = []
+  private var changes: [(call: AddOnRequest, request: MarathonRequest)] = []
 
   private static let changesMax = 256
 
@@ -49,7 +49,7 @@ public final class MarathonServer: AddOnService {
     ]
   }
 
-  public func serve(_ call: AddOnCall) {
+  public func serve(_ call: AddOnRequest) {
     let sent = call.request
     guard controller.hasListed else {
       return call.fail(.serviceUnavailable, "the Marathon add-on is starting; try again")
@@ -69,7 +69,7 @@ public final class MarathonServer: AddOnService {
       call.fail(.serviceUnavailable, "too many pending changes; try again")
     default:
       changes.append((call, request))
-      if changes.count == 1 { startNextChange() }
+      if changes.count == 1 { startNextWriteRequest() }
     }
   }
 
@@ -79,7 +79,7 @@ public final class MarathonServer: AddOnService {
 
   /// Starts the first queued change. A conflict means that the cache was stale, so the request is
   /// retried a few times.
-  private func startNextChange(retries: Int = 3) {
+  private func startNextWriteRequest(retries: Int = 3) {
     guard let request = changes.first?.request else { return }
     let (response, server) = (handle(request), LoopBound(self, on: loop))
     Task(executorPreference: loop) { [client] in
@@ -90,28 +90,29 @@ public final class MarathonServer: AddOnService {
             server.value.controller.recordWrite(result: object)
           }
         }
-        server.value.finishChange(with: response)
+        server.value.finishWriteRequest(with: response)
       } catch {
-        server.value.retryOrFailChange(error, retries: retries)
+        server.value.retryOrFailWriteRequest(error, retries: retries)
       }
     }
   }
 
-  private func retryOrFailChange(_ failure: APIFailure, retries: Int) {
+  private func retryOrFailWriteRequest(_ failure: APIFailure, retries: Int) {
     guard failure.status == 409, retries > 0 else {
-      return finishChange(with: MarathonResponse(failure: failure))
+      return finishWriteRequest(with: MarathonResponse(failure: failure))
     }
-    loop.schedule(after: .milliseconds(100)) { [self] in startNextChange(retries: retries - 1) }
+    loop.schedule(after: .milliseconds(100)) { [self] in startNextWriteRequest(retries: retries - 1)
+    }
   }
 
-  private func finishChange(with response: MarathonResponse) {
+  private func finishWriteRequest(with response: MarathonResponse) {
     let call = changes.removeFirst().call
-    startNextChange()
+    startNextWriteRequest()
     call.respond(response)
   }
 }
 
-extension AddOnCall {
+extension AddOnRequest {
   fileprivate func respond(_ response: MarathonResponse) {
     respond(response.status, response.fields, body: response.body)
   }

@@ -9,14 +9,14 @@ public import Transport
 
 /// Serves the Mesos scheduler API on the event loop's thread, and does the I/O for `Master`.
 public final class OffersServer: AddOnService {
-  private let controller: APIController<Master>
-  private var calls: [CallID: AddOnCall] = [:]
+  private let controller: APIController<MesosMaster>
+  private var calls: [CallID: AddOnRequest] = [:]
   private var lastCall: CallID = 0
 
   /// Starts watching the cluster immediately. A task that specifies no image runs in
   /// `defaultImage`.
   public init(defaultImage: String, client: APIClient, logger: Logger) {
-    let master = Master(defaultImage: defaultImage, seed: Machine.randomUInt64())
+    let master = MesosMaster(defaultImage: defaultImage, seed: Machine.randomUInt64())
     controller = APIController(master, client: client, logger: logger)
     controller.afterDecision = { [weak self] in self?.performEffects() }
     controller.start()
@@ -26,10 +26,12 @@ public final class OffersServer: AddOnService {
   /// kubectl.
   public func requiredPermissions(for request: HTTPRequest) -> [AccessPermission] {
     guard request.path != "/health" else { return [] }
-    return ["create", "delete"].map { AccessPermission($0, "pods", in: OfferNames.taskNamespace) }
+    return ["create", "delete"].map {
+      AccessPermission($0, "pods", in: OffersObjectNames.taskNamespace)
+    }
   }
 
-  public func serve(_ call: AddOnCall) {
+  public func serve(_ call: AddOnRequest) {
     guard call.request.path != "/health" else {
       return call.respond(controller.decisions.hasRecovered ? .ok : .serviceUnavailable)
     }
@@ -79,7 +81,7 @@ extension HTTPRequest {
   }
 }
 
-extension AddOnCall {
+extension AddOnRequest {
   fileprivate func respond(_ status: UInt16, text: String) {
     respond(
       StatusCode(rawValue: status), ["content-type": "text/plain; charset=utf-8"],

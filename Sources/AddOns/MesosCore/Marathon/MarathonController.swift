@@ -6,25 +6,25 @@ public import ReconcilerKit
 
 /// Marathon's v2 API over the objects of one namespace.
 ///
-///     request -> MarathonCall -> AppTreeDraft -> Deployment (one object) -> DeploymentHistory
+///     request -> MarathonRequestHandler -> AppTreeDraft -> Deployment (one object) -> DeploymentHistory
 ///     DeploymentHistory -> AppWorkload -> pods -> AppTask -> MarathonJSONRenderer, MarathonEvent
 ///
 /// A request only stores a Marathon deployment. The controller executes it, also after a restart.
 public struct MarathonController: Controller {
   public static let namespace = "marathon"
 
-  public let collections: [FollowedCollection] = [
+  public let collections: [WatchedCollection] = [
     .history, .workloads, .services, .claims, .taskPods,
   ]
-  private var view: MarathonView
+  private var view: MarathonSnapshot
   private var lastReport: MarathonJSONRenderer?
 
-  public init(defaultImage: String) { view = MarathonView(defaultImage: defaultImage) }
+  public init(defaultImage: String) { view = MarathonSnapshot(defaultImage: defaultImage) }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ReconcileResult
   {
-    view.observe(cache)
+    view.updateFromCache(cache)
     return view.reconcile()
   }
 
@@ -32,12 +32,12 @@ public struct MarathonController: Controller {
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   ) -> MarathonResponse {
-    view.observe(cache)
+    view.updateFromCache(cache)
     if let corruption = view.corruption {
       return MarathonResponse(.serviceUnavailable, message: corruption)
     }
     do {
-      var response = try MarathonCall(request: request, view: view, now: now).handle()
+      var response = try MarathonRequestHandler(request: request, view: view, now: now).handle()
       if request.booleanParameter("dryRun") == true { response.writes = [] }
       return response
     } catch {

@@ -31,7 +31,7 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
 
   init(
-    _ settings: MonitorSettings, storage: SeriesStoreHost, registry: MetricsRegistry,
+    _ settings: MonitorSettings, storage: SeriesStoreRunner, registry: MetricsRegistry,
     loop: EventLoop, logger: Logger
   ) throws {
     allowedClients = settings.allowedClients

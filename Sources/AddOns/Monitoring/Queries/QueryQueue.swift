@@ -12,7 +12,7 @@ final class QueryQueue {
   private var loggedFailures: Set<String> = []
   private let durations: Histogram
   private let workers: WorkerPool
-  private let storage: SeriesStoreHost
+  private let storage: SeriesStoreRunner
   private let loop: EventLoop
   private let logger: Logger
 
@@ -26,7 +26,7 @@ final class QueryQueue {
   private static let runningMax = 4
   private static let waitingMax = 500
 
-  init(storage: SeriesStoreHost, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
+  init(storage: SeriesStoreRunner, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
     throws(Errno)
   {
     workers = try WorkerPool(threads: Self.runningMax)
@@ -65,15 +65,15 @@ final class QueryQueue {
     let (path, parameters) = (query.path, query.parameters)
     let (snapshot, now) = (storage.snapshot(), Machine.wallTime().milliseconds)
     let start = Machine.now()
-    loop.offload(to: workers) {
+    loop.runInBackground(to: workers) {
       path == "/api/v1/status/tsdb"
-        ? QueryAPI.successResponse(StatusEndpoints.tsdbStatus(snapshot.headContents()))
+        ? QueryAPI.successResponse(StatusEndpoints.tsdbStatus(snapshot.headBlockSummary()))
         : QueryAPI.handle(path: path, parameters: parameters, now: now, source: snapshot)
     } completion: { [self] response in
       if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }
       let warnings = snapshot.failures.map { "some samples are missing from the result: \($0)" }
       for warning in warnings where loggedFailures.insert(warning).inserted { logger.warn(warning) }
-      query.completion(response.map { QueryAPI.adding(warnings, to: $0) })
+      query.completion(response.map { QueryAPI.addingWarnings(warnings, to: $0) })
       runningCount -= 1
       runNextQuery()
     }

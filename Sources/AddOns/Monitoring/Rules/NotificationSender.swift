@@ -37,7 +37,7 @@ final class NotificationSender {
     _ body: String, to integration: ReceiverIntegration, listed: [String: [JSONValue]] = [:],
     completion: @escaping Completion
   ) {
-    switch NotificationTarget.search(integration, among: ClusterObjects(listed)) {
+    switch NotificationTarget.resolveTarget(integration, among: ClusterObjects(listed)) {
     case .failed(let reason): completion(.failure(reason: reason))
     case .found(let target):
       deliver(Message(body: body, integration: integration, completion: completion), to: target)
@@ -79,7 +79,7 @@ final class NotificationSender {
     // A proxy that is configured in the AlertmanagerConfig must pass the same address check as a
     // server.
     let chosenProxy = target.proxyURL == nil ? nil : proxy?.url
-    loop.offload(to: dialers) {
+    loop.runInBackground(to: dialers) {
       Result { () throws(ResolveError) -> (checked: [SocketAddress], proxy: [SocketAddress]) in
         guard proxy != nil else { return (try HostNameResolver.resolve(host, port: port), []) }
         // Ignore a failed lookup, because often only the proxy can resolve external names.

@@ -11,7 +11,7 @@ final class ScrapePool {
   var onProblem: (DiscoveryProblem) -> Void = { _ in }
   private var running: [ScrapeTarget.Identity: ScrapeLoop] = [:]
   private let metrics: ScrapeMetrics
-  private let storage: SeriesStoreHost
+  private let storage: SeriesStoreRunner
   private let loop: EventLoop
   private let logger: Logger
 
@@ -29,7 +29,7 @@ final class ScrapePool {
   }
 
   init(
-    storage: SeriesStoreHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
+    storage: SeriesStoreRunner, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
     logger: Logger
   ) throws(Errno) {
     fetcher = try MetricsFetcher(client: client, loop: loop)
@@ -87,7 +87,7 @@ final class ScrapePool {
   ) {
     let last = target.scraper.lastScrape
     let report = storage.withWriter {
-      target.scraper.store(outcome, at: time, took: took, into: &$0)
+      target.scraper.storeScrapeResult(outcome, at: time, took: took, into: &$0)
     }
     metrics.record(report)
     let source = target.scraper.target.source
@@ -97,7 +97,7 @@ final class ScrapePool {
     default: break
     }
     if let failure = report.failure, failure != last?.failure,
-      let problem = target.scraper.target.problem(for: failure)
+      let problem = target.scraper.target.seriesLimitProblem(for: failure)
     {
       onProblem(problem)
     }

@@ -29,7 +29,7 @@ extension JSONField {
     do {
       return try milliseconds(atLeast: least)
     } catch {
-      errors.append(error.withConsequence("The default is used"))
+      errors.append(error.appendingExplanation("The default is used"))
       return nil
     }
   }
@@ -43,13 +43,13 @@ extension JSONField {
   /// Returns an error for each member that is not in `known`. Each message states that the member
   /// is ignored.
   func ignoredMemberErrors(beside known: [String]) -> [JSONFieldError] {
-    unsupportedMemberErrors(beside: known).map { $0.withConsequence("The field is ignored") }
+    unsupportedMemberErrors(beside: known).map { $0.appendingExplanation("The field is ignored") }
   }
 }
 
 extension JSONFieldError {
   /// Appends a sentence that describes how the monitor handles the error.
-  func withConsequence(_ consequence: String) -> JSONFieldError {
+  func appendingExplanation(_ consequence: String) -> JSONFieldError {
     JSONFieldError(path: path, reason: "\(reason). \(consequence).")
   }
 }

@@ -15,7 +15,7 @@ extension Ruler {
   }
 }
 
-extension ScheduledGroup {
+extension ScheduledRuleGroup {
   fileprivate func groupJSON(type: String?) -> JSONValue {
     let rules = group.rules.filter { type != ($0.isAlerting ? "record" : "alert") }
     return [
@@ -61,7 +61,7 @@ extension Alert {
     [
       "labels": JSONValue(labels: labels), "annotations": JSONValue(labels: annotations),
       "state": .string(stateName), "activeAt": JSONValue(time: activeSince),
-      "value": .string(GoFloat.scientific(value)),
+      "value": .string(GoFloat.formatScientific(value)),
     ]
   }
 }

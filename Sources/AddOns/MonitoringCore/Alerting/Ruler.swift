@@ -32,11 +32,11 @@ public struct Ruler: Core {
     case wake(at: Instant)
   }
 
-  private(set) var groups: [String: ScheduledGroup] = [:]
+  private(set) var groups: [String: ScheduledRuleGroup] = [:]
   private let externalURL: String
   private var notifier: Notifier
-  private var ruleObjects = ParsedObjects<[RuleGroup]>()
-  private var configurations = ParsedObjects<AlertRoutingConfig>()
+  private var ruleObjects = ParsedObjectCache<[RuleGroup]>()
+  private var configurations = ParsedObjectCache<AlertRoutingConfig>()
   /// The alerts that were loaded from disk. They are held here until the rules have been listed.
   private var restored: SavedAlerts?
   private var needsRouting = false
@@ -71,7 +71,7 @@ public struct Ruler: Core {
       effects.append(
         .save(SavedAlerts(groups: groups.mapValues(\.state), outboxes: notifier.outboxes)))
     }
-    effects += notifier.startDuePosts(now: now)
+    effects += notifier.beginSendingDueMessages(now: now)
     if let due = (groups.values.map(\.due) + [notifier.due]).compactMap({ $0 }).min() {
       // The wall clock may be changed in the meantime, so it is checked every minute.
       effects.append(.wake(at: moment.instant + .milliseconds(min(due - now, 60_000))))
@@ -103,8 +103,8 @@ public struct Ruler: Core {
     let (changed, warnings) = ruleObjects.update(objects, by: RuleGroup.parseGroups)
     effects += warnings.map(Effect.warn)
     for group in changed.joined() {
-      let state = restored?.state(of: group, now: now) ?? GroupState()
-      groups[group.key, default: ScheduledGroup(group, state: state, now: now)].replace(
+      let state = restored?.state(of: group, now: now) ?? RuleGroupState()
+      groups[group.key, default: ScheduledRuleGroup(group, state: state, now: now)].replace(
         by: group, now: now)
     }
     let keys = Set(ruleObjects.values.joined().map(\.key))
@@ -139,7 +139,7 @@ public struct Ruler: Core {
     let firing = groups.valuesByKey.flatMap { scheduled in
       scheduled.state.alerts.filter(\.isFiring).map { ($0, scheduled.group.origin) }
     }
-    if notifier.update(firing: firing, now: now) { needsSaving = true }
+    if notifier.queueNotifications(firing: firing, now: now) { needsSaving = true }
     needsRouting = false
   }
 }

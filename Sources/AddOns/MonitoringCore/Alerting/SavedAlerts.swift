@@ -4,7 +4,7 @@ import PromQL
 
 /// The alerts and the notification queues, as they are stored in a JSON file across restarts.
 public struct SavedAlerts: Sendable {
-  private var groups: [String: GroupState] = [:]
+  private var groups: [String: RuleGroupState] = [:]
   private(set) var outboxes: [String: NotificationOutbox] = [:]
 
   private static let version: JSONValue = 1
@@ -14,7 +14,7 @@ public struct SavedAlerts: Sendable {
 
   public init() {}
 
-  init(groups: [String: GroupState], outboxes: [String: NotificationOutbox]) {
+  init(groups: [String: RuleGroupState], outboxes: [String: NotificationOutbox]) {
     self.groups = groups
     self.outboxes = outboxes
   }
@@ -27,7 +27,8 @@ public struct SavedAlerts: Sendable {
         "unsupported file format; expected version \(Self.version.text())")
     }
     groups = try file["groups"].mapMembers { group in
-      GroupState(rules: try group.mapMembers { RuleState(alerts: try $0.elements.map(Alert.init)) })
+      RuleGroupState(
+        rules: try group.mapMembers { RuleState(alerts: try $0.elements.map(Alert.init)) })
     }
     outboxes = try file["outboxes"].mapMembers(NotificationOutbox.init(saved:))
   }
@@ -40,8 +41,8 @@ public struct SavedAlerts: Sendable {
     return Bytes(file.text())
   }
 
-  func state(of group: RuleGroup, now: Int64) -> GroupState {
-    var state = GroupState()
+  func state(of group: RuleGroup, now: Int64) -> RuleGroupState {
+    var state = RuleGroupState()
     for rule in group.rules {
       guard var alerts = groups[group.key]?.rules[rule.key]?.alerts else { continue }
       var grace = Self.graceMilliseconds

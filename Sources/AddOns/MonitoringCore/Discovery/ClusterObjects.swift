@@ -31,11 +31,11 @@ public struct ClusterObjects: Sendable {
 
   subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
 
-  func views<View: ObjectView>(of collection: Collection) -> [View] {
-    views(at: collection.rawValue)
+  func typedObjects<View: ObjectView>(of collection: Collection) -> [View] {
+    typedObjects(at: collection.rawValue)
   }
 
-  func views<View: ObjectView>(at path: String) -> [View] {
+  func typedObjects<View: ObjectView>(at path: String) -> [View] {
     (collections[path] ?? []).map { View(value: $0) }
   }
 

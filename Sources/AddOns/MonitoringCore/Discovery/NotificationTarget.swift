@@ -42,7 +42,7 @@ public struct NotificationTarget: Sendable {
       authorization: nil, tls: settings, mail: nil, proxyURL: proxyURL)
   }
 
-  public enum TargetSearchResult: Sendable {
+  public enum TargetResolution: Sendable {
     case found(NotificationTarget)
     /// Search again once the collection at this path has been listed.
     case needs(path: String)
@@ -58,15 +58,17 @@ public struct NotificationTarget: Sendable {
     }
   }
 
-  public static func search(_ integration: ReceiverIntegration, among objects: ClusterObjects)
-    -> TargetSearchResult
+  public static func resolveTarget(
+    _ integration: ReceiverIntegration, among objects: ClusterObjects
+  )
+    -> TargetResolution
   {
     let (entry, namespace) = (integration.configuration, integration.origin.namespace)
     let email: EmailMessage? = if case .email(let email) = integration.format { email } else { nil }
     let credentials = EndpointCredentials(
       of: email == nil ? entry["httpConfig"] ?? .null : entry,
       urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace, in: objects)
-    if let path = objects.firstUnlistedPath(credentials.paths.sorted()) {
+    if let path = objects.firstUncachedPath(credentials.paths.sorted()) {
       return .needs(path: path)
     }
     do throws(DiscoveryError) {
@@ -80,7 +82,7 @@ public struct NotificationTarget: Sendable {
             + "and put any user name and password in httpConfig.basicAuth")
       }
       let service = ServiceName(url.host, seenFrom: namespace)
-      if let path = objects.firstUnlistedPath(service?.paths ?? []) { return .needs(path: path) }
+      if let path = objects.firstUncachedPath(service?.paths ?? []) { return .needs(path: path) }
       let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)
       let mail = try email.map { email throws(DiscoveryError) in
         try makeSMTPSession(email, entry, credentials)
@@ -143,7 +145,7 @@ private struct ServiceName {
     let spec = CoreV1.Service(value: service.json).spec
     if !spec.externalName.isEmpty { return (spec.externalName, port) }
     let portName = spec.ports.first { $0.port == port }?.name
-    for slice: DiscoveryV1.EndpointSlice in objects.views(at: slicesPath) {
+    for slice: DiscoveryV1.EndpointSlice in objects.typedObjects(at: slicesPath) {
       let target = slice.ports.first { ($0.name ?? "") == portName }
       let ready = slice.endpoints.first { $0.conditions.ready != false }
       if let host = ready?.addresses.first, let port = target?.port.flatMap(UInt16.init(exactly:)) {
@@ -155,7 +157,7 @@ private struct ServiceName {
 }
 
 extension ClusterObjects {
-  fileprivate func firstUnlistedPath(_ paths: [String]) -> String? {
+  fileprivate func firstUncachedPath(_ paths: [String]) -> String? {
     paths.first { objects(at: $0) == nil }
   }
 }

@@ -44,7 +44,7 @@ struct ScrapeCandidate {
       ("container_port_number", containerPort.numberText),
       ("container_port_protocol", containerPort.protocol),
     ]
-    return (own + Self.metadata(of: pod)).map { ("pod_" + $0, $1) }
+    return (own + Self.objectMetaLabels(of: pod)).map { ("pod_" + $0, $1) }
   }
 
   private var serviceLabels: [(String, String)] {
@@ -56,10 +56,10 @@ struct ScrapeCandidate {
       ("endpoint_address_target_kind", endpoint.targetRef?.kind ?? ""),
       ("endpoint_address_target_name", endpoint.targetRef?.name ?? ""),
     ]
-    return own + Self.metadata(of: service).map { ("service_" + $0, $1) }
+    return own + Self.objectMetaLabels(of: service).map { ("service_" + $0, $1) }
   }
 
-  private static func metadata(of object: ClusterObject) -> [(String, String)] {
+  private static func objectMetaLabels(of object: ClusterObject) -> [(String, String)] {
     var pairs = [("name", object.name)]
     for (word, texts) in [("label", object.labels), ("annotation", object.annotations)] {
       for (name, value) in texts.sorted(by: <) {
@@ -81,7 +81,7 @@ struct ScrapeCandidateFinder {
   init(_ objects: ClusterObjects) {
     (pods, services) = (objects[.pods], objects[.services])
     podsByKey = Dictionary(pods.map { ($0.key, $0) }) { first, _ in first }
-    slicesByService = Dictionary(grouping: objects.views(of: .endpointSlices)) {
+    slicesByService = Dictionary(grouping: objects.typedObjects(of: .endpointSlices)) {
       "\($0.metadata.namespace)/\($0.metadata.labels["kubernetes.io/service-name"] ?? "")"
     }
   }

@@ -72,7 +72,7 @@ public struct TargetDiscovery: Sendable {
       var found = try find()
       let used = counts[subject.namespace, default: 0] + found.count
       let free = Self.targetsMax - targets.count - found.count
-      guard SeriesCapacityQuota.isWithinShare(used: used, free: free) else {
+      guard SeriesCapacityQuota.isWithinNamespaceLimit(used: used, free: free) else {
         throw DiscoveryError(
           "this object's targets would exceed its namespace's share of the cluster's limit of "
             + "\(Self.targetsMax) scrape targets")

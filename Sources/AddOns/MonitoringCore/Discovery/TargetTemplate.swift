@@ -31,7 +31,7 @@ struct TargetTemplate {
     }
     guard var labels = try relabeled(all) else { return nil }
     let url = try url(from: labels)
-    try Self.check(url.host, belongsTo: candidate)
+    try Self.checkAddress(url.host, belongsTo: candidate)
     if labels["instance"].isEmpty { labels["instance"] = url.authority }
     for pair in labels.pairs where pair.name.hasPrefix("__") { labels[pair.name] = "" }
     return ScrapeTarget(pool: pool, source: .url(url), labels: labels, settings: settings)
@@ -61,7 +61,7 @@ struct TargetTemplate {
   /// Checks a target's address. The monitor runs on a control plane host, and write access to one
   /// namespace must not let a user make it connect to that host's loopback, or to an address
   /// unrelated to the namespace's objects.
-  private static func check(_ host: String, belongsTo candidate: ScrapeCandidate)
+  private static func checkAddress(_ host: String, belongsTo candidate: ScrapeCandidate)
     throws(DiscoveryError)
   {
     let status = candidate.podStatus

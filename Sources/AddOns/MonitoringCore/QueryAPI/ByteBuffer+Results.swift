@@ -9,7 +9,7 @@ extension ByteBuffer {
     switch result {
     case .scalar(let number):
       write(#""scalar","result":"#)
-      writeScalarOrString(GoFloat.fixed(number), at: time)
+      writeScalarOrString(GoFloat.formatFixed(number), at: time)
     case .string(let text):
       write(#""string","result":"#)
       writeScalarOrString(text, at: time)
@@ -40,12 +40,12 @@ extension ByteBuffer {
   private mutating func write(_ sample: Sample) {
     let value = sample.value
     let isPlain = value == 0 || (1e-6..<1e21).contains(value.magnitude)
-    writePair(sample.time, isPlain ? GoFloat.fixed(value) : GoFloat.scientific(value))
+    writePair(sample.time, isPlain ? GoFloat.formatFixed(value) : GoFloat.formatScientific(value))
   }
 
   /// Writes a scalar or a string. Unlike a sample's time, its time has no trailing zeros.
   private mutating func writeScalarOrString(_ value: String, at time: Int64) {
-    write("[\(GoFloat.fixed(Double(time) / 1000)),\(JSONValue.string(value).text())]")
+    write("[\(GoFloat.formatFixed(Double(time) / 1000)),\(JSONValue.string(value).text())]")
   }
 
   private mutating func writePair(_ time: Int64, _ value: String) {

@@ -63,7 +63,7 @@ public enum QueryAPI {
   }
 
   /// Adds warnings to a response's envelope. A plain-text response is returned unchanged.
-  public static func adding(_ warnings: [String], to response: Response) -> Response {
+  public static func addingWarnings(_ warnings: [String], to response: Response) -> Response {
     guard !warnings.isEmpty, response.body.hasPrefix("{\"") else { return response }
     let start = "{\"warnings\":\(JSONValue.array(warnings.map(JSONValue.string)).text()),"
     return (response.status, Bytes(joining: [Bytes(start), response.body.dropFirst(1)]))

@@ -17,7 +17,7 @@ extension QueryAPIRequest {
     for (name, members) in families.sortedByKey {
       buffer.write("# TYPE \(name) untyped\n")
       for (labels, sample) in members.sorted(by: { $0.key < $1.key }) {
-        let value = GoFloat.general(sample.value)
+        let value = GoFloat.formatGeneral(sample.value)
         buffer.write("\(name){\(Self.expositionText(labels))} \(value) \(sample.time)\n")
       }
     }

@@ -45,7 +45,7 @@ public struct StatusEndpoints: Sendable {
   }
 
   /// Ranks metrics and labels by their number of series, which shows what uses the memory.
-  public static func tsdbStatus(_ head: HeadContents) -> JSONValue {
+  public static func tsdbStatus(_ head: HeadBlockSummary) -> JSONValue {
     var seriesByPair: [Labels.Pair: Int] = [:]
     for pair in head.series.lazy.flatMap(\.pairs) { seriesByPair[pair, default: 0] += 1 }
     let metrics = seriesByPair.filter { $0.key.name == Labels.metricName }

@@ -49,12 +49,14 @@ public struct Relabeling: Equatable, Sendable {
     let text: String
     let pattern: CapturingPattern
 
-    func matches(_ value: String) -> Bool { pattern.expand("", in: value) != nil }
+    func matches(_ value: String) -> Bool {
+      pattern.expandTemplateForFirstMatch("", in: value) != nil
+    }
 
     /// Fills the template with the groups of the match. Returns nil if the value does not match.
     func expand(_ template: String, in value: String) throws(LabelsTooLargeError) -> String? {
       try LabelsTooLargeError.check(bytes: template.count { $0 == "$" } * value.utf8.count)
-      return pattern.expand(template, in: value)
+      return pattern.expandTemplateForFirstMatch(template, in: value)
     }
 
     static func == (left: Self, right: Self) -> Bool { left.text == right.text }

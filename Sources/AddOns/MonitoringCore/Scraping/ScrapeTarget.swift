@@ -64,7 +64,7 @@ public struct ScrapeTarget: Equatable, Sendable {
 
   /// Returns the problem to report on the object that defined the target, if the failure is an
   /// exceeded series limit.
-  public func problem(for failure: ScrapeFailure) -> DiscoveryProblem? {
+  public func seriesLimitProblem(for failure: ScrapeFailure) -> DiscoveryProblem? {
     guard case .tooManySeries = failure, let origin else { return nil }
     return DiscoveryProblem(subject: origin, message: "\(failure)", reason: "TooManySeries")
   }

@@ -70,7 +70,7 @@ public struct Scraper: Sendable {
 
   /// Stores the outcome of a scrape that started at `time`.
   @discardableResult
-  public mutating func store(
+  public mutating func storeScrapeResult(
     _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
     into writer: inout SeriesWriter
   ) -> Report {

@@ -66,7 +66,7 @@ struct SeriesCache {
   /// As in Prometheus, a series whose samples have their own timestamps gets no stale marker.
   mutating func append(
     _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
-  ) -> SeriesWriter.Outcome? {
+  ) -> SeriesWriter.AppendResult? {
     let outcome = entries[index].series?.append(sample, to: &writer)
     entries[index].isLive = !hasOwnTime && outcome != .tooManySeries
     return outcome
@@ -91,7 +91,7 @@ struct SeriesCache {
 extension SeriesHandle {
   /// As a mutating method, this can be called on an optional handle without copying the handle.
   fileprivate mutating func append(_ sample: Sample, to writer: inout SeriesWriter)
-    -> SeriesWriter.Outcome
+    -> SeriesWriter.AppendResult
   {
     writer.append(sample, to: &self)
   }

@@ -17,7 +17,7 @@ struct SeriesCapacityQuota {
   init(capacity: Int) { self.capacity = capacity }
 
   /// Returns whether a namespace may use the capacity `used` when `free` remains for the others.
-  static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
+  static func isWithinNamespaceLimit(used: Int, free: Int) -> Bool { used <= 4 * free }
 
   /// Allocates capacity for a series. Returns false if the namespace `owner` has used its share.
   mutating func allocate(_ size: Int, for owner: String) -> Bool {
@@ -25,7 +25,7 @@ struct SeriesCapacityQuota {
     let free = capacity - committed
     guard
       own < reservation
-        || free > 0 && (owner == Self.cluster || Self.isWithinShare(used: own, free: free))
+        || free > 0 && (owner == Self.cluster || Self.isWithinNamespaceLimit(used: own, free: free))
     else { return false }
     used[owner] = own + size
     committed += max(own + size, reservation) - max(own, reservation)

@@ -15,7 +15,7 @@ public struct SeriesStore: Core {
   private var log: SeriesLogFile
   private var headStart: ClockReading?
   /// The sealed heads and the blocks, each ordered by number.
-  private var sealed: [SealedHead]
+  private var sealed: [SealedHeadBlock]
   private var blocks: [SeriesBlock]
   private var garbage: [FilePath]
   private var running: DiskWork?
@@ -29,13 +29,13 @@ public struct SeriesStore: Core {
     /// The operations of the last `perform` effect have completed. The error is set if one of them
     /// failed.
     case performed(DiskError?)
-    case encoded(SealedHead)
+    case encoded(SealedHeadBlock)
   }
 
   public enum Effect: Sendable {
     case perform([DiskOperation])
     /// Call the head's `encoded()` on a worker thread.
-    case encode(SealedHead)
+    case encode(SealedHeadBlock)
     case wake(at: Instant)
     case log(LogMessage)
   }
@@ -93,7 +93,7 @@ public struct SeriesStore: Core {
   private mutating func tick(at moment: ClockReading, into effects: inout [Effect]) {
     if let batch = writer.takeBatch() { log.append(batch) }
     if let times = writer.head.times, shouldRotateHead(at: moment) {
-      sealed.append(SealedHead(head: writer.rotateHead(), times: times, log: log))
+      sealed.append(SealedHeadBlock(head: writer.rotateHead(), times: times, log: log))
       log = SeriesLogFile(number: writer.head.number)
     }
     if writer.head.times == nil || headStart == nil { headStart = moment }
@@ -189,14 +189,14 @@ public struct SeriesStore: Core {
 }
 
 /// A head block that accepts no more samples, and is about to be written to disk.
-public struct SealedHead: Sendable {
+public struct SealedHeadBlock: Sendable {
   let head: HeadBlock
   let times: ClosedRange<Int64>
   var log: SeriesLogFile
   var file: Bytes?
 
   /// Returns the head with the encoded bytes of its block. This may take a second.
-  public func encoded() -> SealedHead {
-    SealedHead(head: head, times: times, log: log, file: SeriesBlock.encode(head))
+  public func encoded() -> SealedHeadBlock {
+    SealedHeadBlock(head: head, times: times, log: log, file: SeriesBlock.encode(head))
   }
 }

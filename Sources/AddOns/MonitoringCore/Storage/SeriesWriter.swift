@@ -29,7 +29,7 @@ public struct SeriesWriter: Sendable {
   /// The number of samples stored since the process started.
   public private(set) var sampleCount = 0
 
-  public enum Outcome: Sendable {
+  public enum AppendResult: Sendable {
     case stored
     /// The series already has a sample at this time or later.
     case outOfOrder
@@ -49,7 +49,7 @@ public struct SeriesWriter: Sendable {
   var isFull: Bool { hasRejectedSeries || head.count >= seriesMax }
 
   @discardableResult
-  public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> Outcome {
+  public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> AppendResult {
     if series.head != head.number {
       guard let row = rows[series.labels] ?? addSeries(series) else { return .tooManySeries }
       (series.head, series.row) = (head.number, row)

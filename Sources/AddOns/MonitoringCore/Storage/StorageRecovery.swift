@@ -7,7 +7,7 @@ public import Base
 public struct StorageRecovery {
   public private(set) var notes: [LogMessage] = []
   private(set) var blocks: [SeriesBlock] = []
-  private(set) var heads: [SealedHead] = []
+  private(set) var heads: [SealedHeadBlock] = []
   private(set) var garbage: [FilePath] = []
   private(set) var nextNumber = 1
 
@@ -46,7 +46,7 @@ public struct StorageRecovery {
       try replay(file, at: log.path, into: &head)
     }
     guard let times = head.times else { return garbage.append(log.path) }
-    heads.append(SealedHead(head: head, times: times, log: log))
+    heads.append(SealedHeadBlock(head: head, times: times, log: log))
   }
 
   private mutating func replay(_ file: Bytes, at path: FilePath, into head: inout HeadBlock)

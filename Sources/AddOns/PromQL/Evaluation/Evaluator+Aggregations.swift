@@ -4,8 +4,9 @@ import Base
 extension Evaluator {
   func aggregate(_ aggregation: Aggregation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let (kind, arguments) = (aggregation.kind, aggregation.arguments)
-    let parameter = kind.parameter == .scalar ? try scalars(of: arguments[0], at: steps) : []
-    let input = try series(of: arguments[arguments.count - 1], at: steps)
+    let parameter =
+      kind.parameter == .scalar ? try evaluateScalars(of: arguments[0], at: steps) : []
+    let input = try evaluateSeries(of: arguments[arguments.count - 1], at: steps)
     var groups = input.grouped(by: aggregation.grouping.key)
 
     func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) throws -> [TimeSeries] {
@@ -55,7 +56,7 @@ extension Evaluator {
     var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {
       let column = columns[step]
-      try chargeWork(Function.Complexity.sorting.workUnits(for: column.count))
+      try consumeWorkBudget(Function.Complexity.sorting.workUnits(for: column.count))
       let ranking = column.indices.sorted { column[$0].isOrdered(before: column[$1], isDescending) }
       for index in ranking.prefix(counts[step]) {
         selected[columns.owners[index]].samples.append(
@@ -77,7 +78,7 @@ extension Evaluator {
       try reserveMemory(samples: parts.count * samplesPerSeries)
       return parts.sorted { $0.key < $1.key }.map { _, samples in
         var labels = key
-        labels[name] = GoFloat.fixed(samples[0].value)
+        labels[name] = GoFloat.formatFixed(samples[0].value)
         return TimeSeries(labels: labels, samples: samples)
       }
     }

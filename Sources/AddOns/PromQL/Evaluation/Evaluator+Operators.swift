@@ -2,8 +2,8 @@ extension Evaluator {
   func evaluateBinaryOperation(_ operation: BinaryOperation, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
-    let left = try series(of: operation.left, at: steps)
-    let right = try series(of: operation.right, at: steps)
+    let left = try evaluateSeries(of: operation.left, at: steps)
+    let right = try evaluateSeries(of: operation.right, at: steps)
     if operation.right.type == .scalar {
       return try left.mapValues(keepsName: operation.keepsName) {
         operation.apply(

@@ -8,7 +8,7 @@ extension Evaluator {
   ) throws -> [TimeSeries] {
     let window = window(of: QueryLimits.lookbackMilliseconds, timing, at: steps)
     return try mapSeries(of: .stored(matchers), in: window.times) { samples in
-      window.slide(over: samples) { _, inside in
+      window.mapWindows(over: samples) { _, inside in
         let latest = samples[inside.upperBound - 1]
         return latest.isStale ? nil : value(latest)
       }
@@ -32,7 +32,7 @@ extension Evaluator {
     return try mapSeries(of: range.origin, in: sliding.times) { stored in
       let samples = stored.filter { !$0.isStale }
       var window = SampleWindow(over: samples)
-      return try sliding.slide(over: samples) { step, inside in
+      return try sliding.mapWindows(over: samples) { step, inside in
         window.indices = inside
         window.bounds = sliding.bounds(at: steps[step])
         window.evaluationTime = steps[step]
@@ -57,12 +57,12 @@ extension Evaluator {
 
   /// Transforms each series, and sorts them so that the storage order affects no sums or ties.
   private func mapSeries(
-    of origin: RangeVector.Origin, in times: ClosedRange<Int64>,
+    of origin: RangeVector.SampleSource, in times: ClosedRange<Int64>,
     _ transform: ([Sample]) throws -> [Sample]
   ) throws -> [TimeSeries] {
     var result: [TimeSeries] = []
     func add(_ labels: Labels, _ input: [Sample]) throws {
-      try chargeWork(Cost.series + input.count * Cost.storedSample)
+      try consumeWorkBudget(WorkCost.series + input.count * WorkCost.storedSample)
       let samples = try transform(input)
       try reserveMemory(samples: samples.count)
       if !samples.isEmpty { result.append(TimeSeries(labels: labels, samples: samples)) }
@@ -70,7 +70,9 @@ extension Evaluator {
     switch origin {
     case .stored(let matchers): try source.forEachSeries(matching: matchers, in: times, add)
     case .subquery(let inner, let interval):
-      for series in try series(of: inner, at: EvaluationSteps(multiplesOf: interval, in: times)) {
+      for series in try evaluateSeries(
+        of: inner, at: EvaluationSteps(multiplesOf: interval, in: times))
+      {
         try add(series.labels, series.samples)
       }
     }

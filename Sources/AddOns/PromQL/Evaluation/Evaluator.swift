@@ -13,7 +13,7 @@ final class Evaluator {
   private var work = 0
 
   /// Approximate costs, in the units of `QueryLimits.workMax`.
-  enum Cost {
+  enum WorkCost {
     static let storedSample = 4
     static let resultSample = 16
     static let labelByte = 16
@@ -28,7 +28,9 @@ final class Evaluator {
   }
 
   /// Evaluates a scalar or an instant vector. No series is empty, and no two have equal labels.
-  func series(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries] {
+  func evaluateSeries(of expression: QueryExpression, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     guard !steps.isEmpty else { return [] }
     let heldBefore = heldSamples
     // Any node may need an array with one entry for each step.
@@ -37,24 +39,25 @@ final class Evaluator {
     // The operands have been released by now.
     heldSamples = heldBefore
     try reserveMemory(samples: result.sampleCount)
-    try chargeWork(
-      result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
+    try consumeWorkBudget(
+      result.sampleCount * WorkCost.resultSample + result.count * WorkCost.series + steps.count)
     return result
   }
 
-  func scalars(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [Double] {
-    try series(of: expression, at: steps)[0].samples.map { $0.value }
+  func evaluateScalars(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [Double]
+  {
+    try evaluateSeries(of: expression, at: steps)[0].samples.map { $0.value }
   }
 
   private func evaluate(_ expression: QueryExpression, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
     switch expression {
-    case .number(let number): Self.scalar(at: steps) { _ in number }
+    case .number(let number): Self.scalarSeries(at: steps) { _ in number }
     case .selector(let matchers, let timing):
       try evaluateInstantSelector(matchers, timing, at: steps) { $0.value }
     case .negation(let operand):
-      try series(of: operand, at: steps).withoutNames().mapValues { -$0.value }
+      try evaluateSeries(of: operand, at: steps).withoutNames().mapValues { -$0.value }
     case .binary(let operation): try evaluateBinaryOperation(operation, at: steps)
     case .aggregation(let aggregation): try aggregate(aggregation, at: steps)
     case .call(let function, let arguments): try evaluateCall(function, arguments, at: steps)
@@ -62,7 +65,8 @@ final class Evaluator {
     }
   }
 
-  static func scalar(at steps: EvaluationSteps, _ value: (_ time: Int64) -> Double) -> [TimeSeries]
+  static func scalarSeries(at steps: EvaluationSteps, _ value: (_ time: Int64) -> Double)
+    -> [TimeSeries]
   {
     [TimeSeries(labels: [:], samples: steps.map { Sample(time: $0, value: value($0)) })]
   }
@@ -72,7 +76,7 @@ final class Evaluator {
     guard heldSamples <= limits.samplesMax else { throw .tooManySamples(limit: limits.samplesMax) }
   }
 
-  func chargeWork(_ units: Int) throws(QueryEvaluationError) {
+  func consumeWorkBudget(_ units: Int) throws(QueryEvaluationError) {
     work += units
     guard work <= limits.workMax else { throw .tooMuchWork }
   }

@@ -39,11 +39,11 @@ public enum QueryEvaluationError: Error, Equatable, Sendable, CustomStringConver
     case .invalidPattern(let text): "invalid regular expression in label_replace(): \(text)"
     case .invalidDestination(let name, let function):
       "invalid destination label name in \(function)(): \(name)"
-    case .countOverflow(let count): "Scalar value \(GoFloat.general(count)) overflows int64"
+    case .countOverflow(let count): "Scalar value \(GoFloat.formatGeneral(count)) overflows int64"
     case .smoothingFactor(let factor):
-      "invalid smoothing factor. Expected: 0 < sf < 1, got: \(GoFloat.fixed(factor, precision: 6))"
+      "invalid smoothing factor. Expected: 0 < sf < 1, got: \(GoFloat.formatFixed(factor, precision: 6))"
     case .trendFactor(let factor):
-      "invalid trend factor. Expected: 0 < tf < 1, got: \(GoFloat.fixed(factor, precision: 6))"
+      "invalid trend factor. Expected: 0 < tf < 1, got: \(GoFloat.formatFixed(factor, precision: 6))"
     }
   }
 }

@@ -55,7 +55,7 @@ extension Evaluator {
     throws(QueryEvaluationError) -> SamplesByStep
   {
     let columns = SamplesByStep(members, at: steps)
-    try chargeWork(columns.occupied.count * Cost.storedSample)
+    try consumeWorkBudget(columns.occupied.count * WorkCost.storedSample)
     return columns
   }
 }

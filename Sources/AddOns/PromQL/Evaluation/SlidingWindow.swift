@@ -20,7 +20,8 @@ struct SlidingWindow {
 
   /// Calls `value` with the sample indexes of each step whose window has samples. Both ends only
   /// move forward and gaps are skipped, so the cost is linear in samples and values.
-  func slide(over samples: [Sample], value: (_ step: Int, Range<Int>) throws -> Double?) rethrows
+  func mapWindows(over samples: [Sample], value: (_ step: Int, Range<Int>) throws -> Double?)
+    rethrows
     -> [Sample]
   {
     var result: [Sample] = []

@@ -68,7 +68,7 @@ struct VectorMatching {
       guard let value = operation.apply(left, right, keeping: left) else { continue }
       let partner = columns.owners[column.startIndex]
       if partner != lastPartner {
-        try evaluator.chargeWork(Evaluator.Cost.series)
+        try evaluator.consumeWorkBudget(Evaluator.WorkCost.series)
         let labels = resultLabels(series.labels, partner: partners[partner].labels)
         runs.append(TimeSeries(labels: labels, samples: []))
         lastPartner = partner

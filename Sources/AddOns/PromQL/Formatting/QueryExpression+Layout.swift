@@ -1,43 +1,45 @@
 import Base
 
 extension QueryExpression {
-  var layout: ExpressionLayout {
+  var layout: FormattedExpression {
     switch self {
-    case .number(let number): ExpressionLayout(GoFloat.general(number))
-    case .text(let text): ExpressionLayout(GoStringFormatting.quoted(text))
-    case .selector(let matchers, let timing): ExpressionLayout(matchers.selectorText + timing.text)
+    case .number(let number): FormattedExpression(GoFloat.formatGeneral(number))
+    case .text(let text): FormattedExpression(GoStringFormatting.quoted(text))
+    case .selector(let matchers, let timing):
+      FormattedExpression(matchers.selectorText + timing.text)
     case .window(let range): range.layout
     case .negation(let operand):
-      operand.layout(binding: BinaryOperation.Kind.powerPrecedence).enclosedBy("-", "")
+      operand.parenthesizedIfNeeded(binding: BinaryOperation.Kind.powerPrecedence).enclosedBy(
+        "-", "")
     case .binary(let operation): operation.layout
     case .aggregation(let aggregation): aggregation.layout
     case .call(let function, let arguments):
-      ExpressionLayout(function.name, enclosing: arguments.map(\.layout))
+      FormattedExpression(function.name, enclosing: arguments.map(\.layout))
     }
   }
 
   /// Returns the expression's layout, in parentheses unless its operator has at least the
   /// precedence `least`.
-  fileprivate func layout(binding least: Int) -> ExpressionLayout {
+  fileprivate func parenthesizedIfNeeded(binding least: Int) -> FormattedExpression {
     let precedence: Int =
       switch self {
       case .binary(let operation): operation.kind.precedence
       case .negation: BinaryOperation.Kind.powerPrecedence
       case .number, .text, .selector, .window, .aggregation, .call: .max
       }
-    return precedence < least ? ExpressionLayout("", enclosing: [layout]) : layout
+    return precedence < least ? FormattedExpression("", enclosing: [layout]) : layout
   }
 }
 
 extension BinaryOperation {
-  fileprivate var layout: ExpressionLayout {
+  fileprivate var layout: FormattedExpression {
     let own = kind.precedence
     // Only the power operator is right-associative.
     let isPower = own == Kind.powerPrecedence
-    return ExpressionLayout(
-      left.layout(binding: isPower ? own + 1 : own),
+    return FormattedExpression(
+      left.parenthesizedIfNeeded(binding: isPower ? own + 1 : own),
       sign + (modifiers.returnsBool ? " bool" : "") + matchingText,
-      right.layout(binding: isPower ? own : own + 1))
+      right.parenthesizedIfNeeded(binding: isPower ? own : own + 1))
   }
 
   private var sign: String {
@@ -64,25 +66,25 @@ extension BinaryOperation {
 }
 
 extension Aggregation {
-  fileprivate var layout: ExpressionLayout {
+  fileprivate var layout: FormattedExpression {
     let clause =
       switch grouping {
       case .only(let names): names.isEmpty ? "" : " by \(formatLabelList(names)) "
       case .allBut(let names): " without \(formatLabelList(names)) "
       }
-    return ExpressionLayout(kind.rawValue + clause, enclosing: arguments.map(\.layout))
+    return FormattedExpression(kind.rawValue + clause, enclosing: arguments.map(\.layout))
   }
 }
 
 extension RangeVector {
-  fileprivate var layout: ExpressionLayout {
+  fileprivate var layout: FormattedExpression {
     let length = MillisecondConversion.text(ofDuration: milliseconds)
     switch origin {
     case .stored(let matchers):
-      return ExpressionLayout("\(matchers.selectorText)[\(length)]\(timing.text)")
+      return FormattedExpression("\(matchers.selectorText)[\(length)]\(timing.text)")
     case .subquery(let inner, let step):
       let brackets = "[\(length):\(MillisecondConversion.text(ofDuration: step))]"
-      return inner.layout(binding: .max).enclosedBy("", brackets + timing.text)
+      return inner.parenthesizedIfNeeded(binding: .max).enclosedBy("", brackets + timing.text)
     }
   }
 }
@@ -94,7 +96,7 @@ extension TimeModifiers {
       case nil: ""
       case .start: " @ start()"
       case .end: " @ end()"
-      case .time(let time): " @ " + GoFloat.fixed(time.inSeconds, precision: 3)
+      case .time(let time): " @ " + GoFloat.formatFixed(time.inSeconds, precision: 3)
       }
     guard offsetMilliseconds != 0 else { return anchorText }
     let sign = offsetMilliseconds < 0 ? "-" : ""

@@ -42,8 +42,9 @@ extension Evaluator {
   func histogramQuantile(
     _ fraction: QueryExpression, of vector: QueryExpression, at steps: EvaluationSteps
   ) throws -> [TimeSeries] {
-    let fractions = try scalars(of: fraction, at: steps)
-    let groups = try series(of: vector, at: steps).grouped(by: Grouping.allBut(["le"]).filter)
+    let fractions = try evaluateScalars(of: fraction, at: steps)
+    let groups = try evaluateSeries(of: vector, at: steps).grouped(
+      by: Grouping.allBut(["le"]).filter)
     return try groups.map { key, members in
       let buckets = members.compactMap { series in
         Double(series.labels["le"]).map { (bound: $0, series: series) }

@@ -14,8 +14,8 @@ extension Evaluator {
     return try setLabel(arguments, in: "label_replace", at: steps) { labels in
       let length = labels[name].utf8.count
       let bytesMax = template.utf8.count + references * length
-      try chargeWork(pattern.size * (length + 1) + bytesMax * Cost.labelByte)
-      return pattern.expand(template, in: labels[name])
+      try consumeWorkBudget(pattern.size * (length + 1) + bytesMax * WorkCost.labelByte)
+      return pattern.expandTemplateForFirstMatch(template, in: labels[name])
     }
   }
 
@@ -25,7 +25,7 @@ extension Evaluator {
     return try setLabel(arguments, in: "label_join", at: steps) { labels in
       let parts = names.map { labels[$0] }
       for part in parts {
-        try chargeWork((1 + part.utf8.count + separator.utf8.count) * Cost.labelByte)
+        try consumeWorkBudget((1 + part.utf8.count + separator.utf8.count) * WorkCost.labelByte)
       }
       return parts.joined(separator: separator)
     }
@@ -41,7 +41,7 @@ extension Evaluator {
     guard Labels.isValidUnquoted(name: name) else {
       throw QueryEvaluationError.invalidDestination(name, function: function)
     }
-    var vector = try series(of: arguments[0], at: steps)
+    var vector = try evaluateSeries(of: arguments[0], at: steps)
     for index in vector.indices {
       if let value = try value(vector[index].labels) { vector[index].labels[name] = value }
     }

@@ -48,11 +48,11 @@ struct TimeModifiers: Sendable {
 
 /// A selector with a range, `up[5m]`, or a subquery, `sum(up)[5m:1m]`.
 struct RangeVector: Sendable {
-  let origin: Origin
+  let origin: SampleSource
   let milliseconds: Int64
   var timing = TimeModifiers()
 
-  enum Origin {
+  enum SampleSource {
     case stored([LabelMatcher])
     case subquery(QueryExpression, stepMilliseconds: Int64)
   }

@@ -19,7 +19,7 @@ extension QueryParser {
     }
     for (index, argument) in arguments.enumerated() {
       let type = function.parameters[min(index, function.parameters.count - 1)]
-      try check(argument, is: type, in: "call to function \(quoted)")
+      try checkType(argument, is: type, in: "call to function \(quoted)")
     }
     return try makeNode(
       .call(function, arguments.map(\.expression)), at: name.offset, over: arguments)
@@ -40,8 +40,10 @@ extension QueryParser {
         "wrong number of arguments for aggregate expression provided, "
           + "expected \(expected), got \(arguments.count)", at: offset)
     }
-    try check(vector, is: .vector, in: "aggregation expression")
-    if let type = kind.parameter { try check(arguments[0], is: type, in: "aggregation parameter") }
+    try checkType(vector, is: .vector, in: "aggregation expression")
+    if let type = kind.parameter {
+      try checkType(arguments[0], is: type, in: "aggregation parameter")
+    }
     let aggregation = Aggregation(
       kind: kind, grouping: grouping ?? .only([]), arguments: arguments.map(\.expression))
     return try makeNode(.aggregation(aggregation), at: offset, over: arguments)
@@ -52,7 +54,7 @@ extension QueryParser {
     if consume(")") { return [] }
     var arguments = [try parseExpression()]
     while token.text == "," {
-      let comma = advance()
+      let comma = consumeToken()
       guard token.text != ")" else {
         throw makeError("trailing commas not allowed in function call args", at: comma.offset)
       }
@@ -62,7 +64,7 @@ extension QueryParser {
     return arguments
   }
 
-  private func check(_ node: Node, is expected: QueryValueType, in context: String)
+  private func checkType(_ node: Node, is expected: QueryValueType, in context: String)
     throws(ParseError)
   {
     let type = node.expression.type

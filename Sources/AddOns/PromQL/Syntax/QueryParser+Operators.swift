@@ -4,7 +4,7 @@ extension QueryParser {
   mutating func parseBinaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError)
     -> Node
   {
-    let offset = advance().offset
+    let offset = consumeToken().offset
     let modifiers = try parseModifiers()
     // Only the power operator is right-associative.
     let right = try parseExpression(

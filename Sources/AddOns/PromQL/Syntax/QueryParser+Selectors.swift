@@ -36,9 +36,9 @@ extension QueryParser {
   /// Reads a label name, with or without quotes, if one is next.
   mutating func parseLabelName() -> String? {
     guard case .string(let name) = token.kind else {
-      return Labels.isValidUnquoted(name: token.text) ? advance().text : nil
+      return Labels.isValidUnquoted(name: token.text) ? consumeToken().text : nil
     }
-    advance()
+    consumeToken()
     return name
   }
 
@@ -53,11 +53,11 @@ extension QueryParser {
       }
       return try compileMatcher(Labels.metricName, .equals, name, at: first.offset)
     }
-    advance()
+    consumeToken()
     guard case .string(let value) = token.kind else {
       throw unexpectedTokenError(in: Self.context, expected: "string")
     }
-    advance()
+    consumeToken()
     return try compileMatcher(name, relation, value, at: first.offset)
   }
 

@@ -34,12 +34,12 @@ extension QueryParser {
     guard milliseconds > 0 else {
       throw makeError("duration must be greater than 0", at: token.offset)
     }
-    advance()
+    consumeToken()
     return milliseconds
   }
 
   private mutating func parseRangeOrSubquery(after inner: Node) throws(ParseError) -> Node {
-    let bracket = advance()
+    let bracket = consumeToken()
     let milliseconds = try parseDuration(in: "subquery or range")
     let origin =
       consume(":") ? try parseSubquery(of: inner) : try parseRange(of: inner, at: bracket.offset)
@@ -47,7 +47,8 @@ extension QueryParser {
     return try makeNode(.window(range), at: inner.offset, over: [inner])
   }
 
-  private mutating func parseSubquery(of inner: Node) throws(ParseError) -> RangeVector.Origin {
+  private mutating func parseSubquery(of inner: Node) throws(ParseError) -> RangeVector.SampleSource
+  {
     let context = "subquery selector"
     let step = token.text == "]" ? Self.subqueryStepMilliseconds : try parseDuration(in: context)
     try expect("]", in: context)
@@ -60,7 +61,7 @@ extension QueryParser {
   }
 
   private mutating func parseRange(of inner: Node, at offset: Int) throws(ParseError)
-    -> RangeVector.Origin
+    -> RangeVector.SampleSource
   {
     guard consume("]") else {
       throw unexpectedTokenError(in: "subquery or range", expected: #"":" or "]""#)
@@ -92,7 +93,7 @@ extension QueryParser {
   private mutating func readModifier(into timing: inout TimeModifiers, at offset: Int)
     throws(ParseError)
   {
-    if advance().text == "@" {
+    if consumeToken().text == "@" {
       guard timing.anchor == nil else {
         throw makeError("@ <timestamp> may not be set multiple times", at: offset)
       }
@@ -121,9 +122,9 @@ extension QueryParser {
     }
     guard let time = MillisecondConversion.fromSeconds(seconds) else {
       throw makeError(
-        "timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
+        "timestamp out of bounds for @ modifier: \(GoFloat.formatFixed(seconds))", at: offset)
     }
-    advance()
+    consumeToken()
     return .time(sign * time)
   }
 

@@ -34,7 +34,7 @@ struct QueryParser {
 
   mutating func parseSelector() throws(ParseError) -> [LabelMatcher] {
     guard token.kind == .word || token.text == "{" else { throw unexpectedTokenError() }
-    let matchers = try parseMatchers(name: token.kind == .word ? advance() : nil)
+    let matchers = try parseMatchers(name: token.kind == .word ? consumeToken() : nil)
     guard token.kind == .end else { throw unexpectedTokenError() }
     return matchers
   }
@@ -55,7 +55,7 @@ struct QueryParser {
     guard token.text == "-" || token.text == "+" else {
       return try parsePostfixModifiers(try parseOperand())
     }
-    let sign = advance()
+    let sign = consumeToken()
     let operand = try parseExpression(precedence: BinaryOperation.Kind.powerPrecedence)
     let type = operand.expression.type
     guard type == .scalar || type == .vector else {
@@ -70,13 +70,14 @@ struct QueryParser {
   private mutating func parseOperand() throws(ParseError) -> Node {
     let offset = token.offset
     switch token.kind {
-    case .number(let number): return Node(expression: .number(number), offset: advance().offset)
-    case .string(let text): return Node(expression: .text(text), offset: advance().offset)
+    case .number(let number):
+      return Node(expression: .number(number), offset: consumeToken().offset)
+    case .string(let text): return Node(expression: .text(text), offset: consumeToken().offset)
     case .duration:
       return Node(
         expression: .number(try parseDuration(in: "expression").inSeconds), offset: offset)
     case .word:
-      let name = advance()
+      let name = consumeToken()
       if let kind = Aggregation.Kind(rawValue: name.spelling),
         ["(", "by", "without"].contains(token.spelling)
       {
@@ -112,14 +113,14 @@ struct QueryParser {
 
   // MARK: - Tokens
 
-  @discardableResult mutating func advance() -> QueryToken {
+  @discardableResult mutating func consumeToken() -> QueryToken {
     defer { token = lexer.next() }
     return token
   }
 
   mutating func consume(_ spelling: String) -> Bool {
     guard token.spelling == spelling else { return false }
-    advance()
+    consumeToken()
     return true
   }
 

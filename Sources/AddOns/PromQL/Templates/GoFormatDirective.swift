@@ -51,12 +51,12 @@ struct GoFormatDirective {
   private func formatWithoutPadding(_ value: TemplateValue) -> String? {
     switch (verb, value) {
     case ("f", .number(let number)):
-      applyingSignFlags(GoFloat.fixed(number, precision: precision ?? 6))
+      applyingSignFlags(GoFloat.formatFixed(number, precision: precision ?? 6))
     case ("e", .number(let number)):
-      applyingSignFlags(GoFloat.scientific(number, precision: precision ?? 6))
+      applyingSignFlags(GoFloat.formatScientific(number, precision: precision ?? 6))
     case ("g", .number(let number)):
-      applyingSignFlags(GoFloat.general(number, precision: precision))
-    case ("v", .number(let number)): GoFloat.general(number, precision: precision)
+      applyingSignFlags(GoFloat.formatGeneral(number, precision: precision))
+    case ("v", .number(let number)): GoFloat.formatGeneral(number, precision: precision)
     case ("d", .integer): applyingSignFlags(value.description)
     case ("s", .text(let text)): String(text.prefix(precision ?? .max))
     case ("q", .text(let text)): GoStringFormatting.quoted(text)

@@ -50,6 +50,6 @@ enum HumanizeFormatter {
   }
 
   private static func formatFourSignificantDigits(_ number: Double) -> String {
-    GoFloat.general(number, precision: 4)
+    GoFloat.formatGeneral(number, precision: 4)
   }
 }

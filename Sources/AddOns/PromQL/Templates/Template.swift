@@ -48,7 +48,7 @@ public struct Template: Sendable {
   }
 
   /// Returns the path at which the monitor shows the current value of a query.
-  public static func tableLink(to query: String) -> String {
+  public static func queryPagePath(to query: String) -> String {
     "/graph?g0.expr=\(TemplateFunction.queryEscaped(query))&g0.tab=1"
   }
 

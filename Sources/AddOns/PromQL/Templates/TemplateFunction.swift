@@ -23,7 +23,7 @@ struct TemplateFunction: Sendable {
   /// The methods that take arguments. The receiver is passed as the last argument.
   static let methods: [String: TemplateFunction] = [
     "Format": date,
-    "Remove": withArguments(2) {
+    "Remove": makeFunction(2) {
       let names = Set(try $0[0].elements().map(\.element.description))
       let pairs = try $0[1].elements().map { ($0.key.description, $0.element.description) }
       return .labels(Labels(pairs.filter { !names.contains($0.0) }))
@@ -35,21 +35,23 @@ struct TemplateFunction: Sendable {
   private static let ofGo: [String: TemplateFunction] = [
     "and": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: false)),
     "or": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: true)),
-    "not": withArguments(1) { .bool(!$0[0].isTrue) },
-    "eq": withArguments(atLeast: 2) { .bool(try $0.dropFirst().contains(where: $0[0].isSame)) },
-    "ne": withArguments(2) { .bool(try !$0[0].isSame(as: $0[1])) },
-    "lt": withArguments(2) { .bool(try $0[0].isLess(than: $0[1])) },
-    "le": withArguments(2) { .bool(try $0[0].isAtMost($0[1])) },
-    "gt": withArguments(2) { .bool(try !$0[0].isAtMost($0[1])) },
-    "ge": withArguments(2) { .bool(try !$0[0].isLess(than: $0[1])) },
-    "len": withArguments(1) {
+    "not": makeFunction(1) { .bool(!$0[0].isTrue) },
+    "eq": makeVariadicFunction(atLeast: 2) {
+      .bool(try $0.dropFirst().contains(where: $0[0].isSame))
+    },
+    "ne": makeFunction(2) { .bool(try !$0[0].isSame(as: $0[1])) },
+    "lt": makeFunction(2) { .bool(try $0[0].isLess(than: $0[1])) },
+    "le": makeFunction(2) { .bool(try $0[0].isAtMost($0[1])) },
+    "gt": makeFunction(2) { .bool(try !$0[0].isAtMost($0[1])) },
+    "ge": makeFunction(2) { .bool(try !$0[0].isLess(than: $0[1])) },
+    "len": makeFunction(1) {
       .integer($0[0].isText ? "\($0[0])".utf8.count : try $0[0].elements().count)
-    }, "index": withArguments(2) { try $0[0].element(at: $0[1]) },
-    "print": withArguments(atLeast: 0) { .text(GoFormatDirective.sprint($0)) },
-    "println": withArguments(atLeast: 0) {
+    }, "index": makeFunction(2) { try $0[0].element(at: $0[1]) },
+    "print": makeVariadicFunction(atLeast: 0) { .text(GoFormatDirective.sprint($0)) },
+    "println": makeVariadicFunction(atLeast: 0) {
       .text($0.map(\.description).joined(separator: " ") + "\n")
     },
-    "printf": withArguments(atLeast: 1) {
+    "printf": makeVariadicFunction(atLeast: 1) {
       .text(GoFormatDirective.sprintf(try $0[0].asText(), $0.dropFirst()))
     },
     "urlquery": TemplateFunction(argumentCounts: 0...argumentsMax, body: .urlQuery),
@@ -57,39 +59,41 @@ struct TemplateFunction: Sendable {
 
   private static let ofPrometheus: [String: TemplateFunction] = [
     "query": TemplateFunction(argumentCounts: 1...1, body: .query),
-    "first": withArguments(1) { try $0[0].element(at: .integer(0)) },
-    "label": withArguments(2) { try $0[1].field("Labels").element(at: $0[0]) },
-    "value": withArguments(1) { try $0[0].field("Value") },
-    "sortByLabel": withArguments(2) { try sorted($0[1], byLabel: $0[0]) },
-    "humanize": withNumberArgument(HumanizeFormatter.formatWithSIPrefix),
-    "humanize1024": withNumberArgument(HumanizeFormatter.formatWithBinaryPrefix),
-    "humanizeDuration": withNumberArgument(HumanizeFormatter.duration),
-    "humanizePercentage": withNumberArgument(HumanizeFormatter.percentage),
-    "humanizeTimestamp": withNumberArgument(HumanizeFormatter.timestamp),
-    "parseDuration": withArguments(1) { try durationSeconds(of: $0[0].asText()) },
-    "toUpper": withStringArgument { $0.uppercased() },
-    "toLower": withStringArgument { $0.lowercased() }, "title": withStringArgument(titleCased),
-    "safeHtml": withStringArgument { $0 },
-    "stripPort": withStringArgument {
+    "first": makeFunction(1) { try $0[0].element(at: .integer(0)) },
+    "label": makeFunction(2) { try $0[1].field("Labels").element(at: $0[0]) },
+    "value": makeFunction(1) { try $0[0].field("Value") },
+    "sortByLabel": makeFunction(2) { try sorted($0[1], byLabel: $0[0]) },
+    "humanize": makeNumberFunction(HumanizeFormatter.formatWithSIPrefix),
+    "humanize1024": makeNumberFunction(HumanizeFormatter.formatWithBinaryPrefix),
+    "humanizeDuration": makeNumberFunction(HumanizeFormatter.duration),
+    "humanizePercentage": makeNumberFunction(HumanizeFormatter.percentage),
+    "humanizeTimestamp": makeNumberFunction(HumanizeFormatter.timestamp),
+    "parseDuration": makeFunction(1) { try durationSeconds(of: $0[0].asText()) },
+    "toUpper": makeStringFunction { $0.uppercased() },
+    "toLower": makeStringFunction { $0.lowercased() }, "title": makeStringFunction(titleCased),
+    "safeHtml": makeStringFunction { $0 },
+    "stripPort": makeStringFunction {
       try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0)
-    }, "stripDomain": withStringArgument(withoutDomain),
-    "match": withArguments(2) {
+    }, "stripDomain": makeStringFunction(withoutDomain),
+    "match": makeFunction(2) {
       .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText())))
     },
-    "reReplaceAll": withArguments(3) {
+    "reReplaceAll": makeFunction(3) {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
-    }, "graphLink": withStringArgument { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
-    "tableLink": withStringArgument(Template.tableLink),
+    }, "graphLink": makeStringFunction { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
+    "tableLink": makeStringFunction(Template.queryPagePath),
     "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
 
   private static let ofAlertmanager: [String: TemplateFunction] = [
     "date": date,
-    "stringSlice": withArguments(atLeast: 0) { .list(try $0.map { .text(try $0.asText()) }) },
-    "trimSpace": withStringArgument { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
+    "stringSlice": makeVariadicFunction(atLeast: 0) {
+      .list(try $0.map { .text(try $0.asText()) })
+    },
+    "trimSpace": makeStringFunction { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
   ]
 
-  private static let date = withArguments(2) {
+  private static let date = makeFunction(2) {
     guard let time = WallTime(rfc3339: try $0[1].asText()) else {
       throw TemplateError.wrongType(expected: "time", got: $0[1].typeName)
     }
@@ -97,40 +101,41 @@ struct TemplateFunction: Sendable {
   }
 
   private static let ofDocker: [String: TemplateFunction] = [
-    "json": withArguments(1) { .text($0[0].asJSON.text()) },
-    "join": withArguments(2) {
+    "json": makeFunction(1) { .text($0[0].asJSON.text()) },
+    "join": makeFunction(2) {
       // In Alertmanager the separator is the first argument, and in Docker it is the last.
       let (list, separator) = $0[0].isText ? ($0[1], $0[0]) : ($0[0], $0[1])
       return .text(
         try list.elements().map(\.element.description).joined(separator: separator.asText()))
     },
-    "split": withArguments(2) {
+    "split": makeFunction(2) {
       let parts = try $0[0].asText().split(
         separator: $0[1].asText(), omittingEmptySubsequences: false)
       return .list(parts.map { .text(String($0)) })
-    }, "upper": withStringArgument { $0.uppercased() },
-    "lower": withStringArgument { $0.lowercased() },
+    }, "upper": makeStringFunction { $0.uppercased() },
+    "lower": makeStringFunction { $0.lowercased() },
   ]
 
-  private static func withArguments(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
+  private static func makeFunction(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
     TemplateFunction(argumentCounts: count...count, body: .plain(body))
   }
 
-  private static func withArguments(atLeast count: Int, _ body: @escaping Plain) -> TemplateFunction
+  private static func makeVariadicFunction(atLeast count: Int, _ body: @escaping Plain)
+    -> TemplateFunction
   {
     TemplateFunction(argumentCounts: count...argumentsMax, body: .plain(body))
   }
 
-  private static func withNumberArgument(_ body: @escaping @Sendable (Double) -> String)
+  private static func makeNumberFunction(_ body: @escaping @Sendable (Double) -> String)
     -> TemplateFunction
   {
-    withArguments(1) { .text(body(try $0[0].asNumber())) }
+    makeFunction(1) { .text(body(try $0[0].asNumber())) }
   }
 
-  private static func withStringArgument(_ body: @escaping @Sendable (String) throws -> String)
+  private static func makeStringFunction(_ body: @escaping @Sendable (String) throws -> String)
     -> TemplateFunction
   {
-    withArguments(1) { .text(try body($0[0].asText())) }
+    makeFunction(1) { .text(try body($0[0].asText())) }
   }
 
   private static func sorted(_ samples: TemplateValue, byLabel name: TemplateValue) throws

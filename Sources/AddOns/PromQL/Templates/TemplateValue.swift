@@ -23,7 +23,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     switch self {
     case .bool(let flag): String(flag)
     case .integer(let integer): String(integer)
-    case .number(let number): GoFloat.general(number)
+    case .number(let number): GoFloat.formatGeneral(number)
     case .text(let text): text
     case .labels(let labels):
       "map[\(labels.pairs.map { "\($0.name):\($0.value)" }.joined(separator: " "))]"

@@ -67,7 +67,7 @@ public struct ByteReader {
     return bytes[offset - count..<offset]
   }
 
-  public mutating func readPrefixed() throws(ByteReaderError) -> Bytes {
+  public mutating func readLengthPrefixed() throws(ByteReaderError) -> Bytes {
     let length = try readVarint()
     guard length <= UInt64(remaining) else {
       throw .truncated(offset: offset, needed: Int(clamping: length))

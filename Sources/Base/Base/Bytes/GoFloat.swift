@@ -3,33 +3,33 @@
 /// Without a precision the digits are the fewest that read back as the same number.
 public enum GoFloat {
   /// Formats as `%f`. The precision is the number of digits after the decimal point.
-  public static func fixed(_ number: Double, precision: Int? = nil) -> String {
-    write(number, isExact: precision != nil) { decimal in
+  public static func formatFixed(_ number: Double, precision: Int? = nil) -> String {
+    formatNumber(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: decimal.point + precision) }
-      return decimal.fixed(places: precision)
+      return decimal.formatFixed(places: precision)
     }
   }
 
   /// Formats as `%e`. The precision is the number of digits after the decimal point.
-  public static func scientific(_ number: Double, precision: Int? = nil) -> String {
-    write(number, isExact: precision != nil) { decimal in
+  public static func formatScientific(_ number: Double, precision: Int? = nil) -> String {
+    formatNumber(number, isExact: precision != nil) { decimal in
       if let precision { decimal.round(toDigits: precision + 1) }
-      return decimal.scientific(places: precision)
+      return decimal.formatScientific(places: precision)
     }
   }
 
   /// Formats as `%g`: with an exponent only if it is large. The precision is the number of
   /// significant digits.
-  public static func general(_ number: Double, precision: Int? = nil) -> String {
-    write(number, isExact: precision != nil) { decimal in
+  public static func formatGeneral(_ number: Double, precision: Int? = nil) -> String {
+    formatNumber(number, isExact: precision != nil) { decimal in
       let digits = max(1, precision ?? 6)
       if precision != nil { decimal.round(toDigits: digits) }
       return (-4..<digits).contains(decimal.point - 1)
-        ? decimal.fixed(places: nil) : decimal.scientific(places: nil)
+        ? decimal.formatFixed(places: nil) : decimal.formatScientific(places: nil)
     }
   }
 
-  private static func write(
+  private static func formatNumber(
     _ number: Double, isExact: Bool, _ format: (inout DecimalDigits) -> String
   ) -> String {
     guard number.isFinite else { return number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf" }
@@ -51,7 +51,7 @@ private struct DecimalDigits {
     let exponent = parts.dropFirst().first.flatMap { Int(String(decoding: $0, as: UTF8.self)) }
     digits = parts[0].filter { $0.isDigit }.map { $0 - UInt8(ascii: "0") }
     point = parts[0].prefix { $0.isDigit }.count + (exponent ?? 0)
-    trim()
+    trimZeros()
   }
 
   /// Computes all digits. A double is an integer times a power of two, and each division by two is
@@ -63,7 +63,7 @@ private struct DecimalDigits {
     digits = String(integerPart).utf8.map { $0 - UInt8(ascii: "0") }
     point = digits.count + min(0, exponent)
     for _ in 0..<abs(exponent) { multiply(by: exponent > 0 ? 2 : 5) }
-    trim()
+    trimZeros()
   }
 
   /// Rounds half to even.
@@ -73,21 +73,21 @@ private struct DecimalDigits {
     let roundsUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
     digits.removeLast(digits.count - max(0, count))
     if roundsUp { multiply(by: 1, adding: 1) }
-    trim()
+    trimZeros()
   }
 
-  func fixed(places: Int?) -> String {
+  func formatFixed(places: Int?) -> String {
     let places = places ?? digits.count - point
     let integerPart = point > 0 ? text(0..<point) : "0"
     return places > 0 ? integerPart + "." + text(point..<(point + places)) : integerPart
   }
 
-  func scientific(places: Int?) -> String {
+  func formatScientific(places: Int?) -> String {
     var mantissa = self
     mantissa.point = 1
     let exponent = abs(point - 1)
     return
-      "\(mantissa.fixed(places: places))e\(point > 0 ? "+" : "-")\(exponent / 10)\(exponent % 10)"
+      "\(mantissa.formatFixed(places: places))e\(point > 0 ? "+" : "-")\(exponent / 10)\(exponent % 10)"
   }
 
   private subscript(index: Int) -> UInt8 { digits.indices.contains(index) ? digits[index] : 0 }
@@ -106,7 +106,7 @@ private struct DecimalDigits {
     point += 1
   }
 
-  private mutating func trim() {
+  private mutating func trimZeros() {
     while digits.last == 0 { digits.removeLast() }
     let zeros = digits.prefix { $0 == 0 }.count
     digits.removeFirst(zeros)

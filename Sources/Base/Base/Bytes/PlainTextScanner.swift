@@ -5,7 +5,7 @@ extension [UInt8] {
   /// Returns its index, or `count` if there is none, or `start` if that is past the end. It scans
   /// eight bytes at a time.
   @inlinable
-  public func plainTextEnd(from start: Int) -> Int {
+  public func endOfUnescapedASCII(from start: Int) -> Int {
     // Safety: every load ends at or before the borrowed bytes' end.
     unsafe withUnsafeBytes { text in
       var offset = start
@@ -24,14 +24,14 @@ extension [UInt8] {
     }
   }
 
-  /// Like `plainTextEnd`, but skips non-ASCII characters.
+  /// Like `endOfUnescapedASCII`, but skips non-ASCII characters.
   @inlinable
   public func unescapedTextEnd(from start: Int) -> Int {
-    var offset = plainTextEnd(from: start)
+    var offset = endOfUnescapedASCII(from: start)
     while offset < count, self[offset] >= 0x80 {
       // Non-ASCII bytes usually occur in runs.
       repeat { offset += 1 } while offset < count && self[offset] >= 0x80
-      offset = plainTextEnd(from: offset)
+      offset = endOfUnescapedASCII(from: offset)
     }
     return offset
   }

@@ -87,7 +87,7 @@ extension Sequence<String> {
 }
 
 /// A string that is compared and ordered by its bytes, for use in sets and as a dictionary key.
-public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sendable {
+public struct ByteComparedString: Hashable, Comparable, ExpressibleByStringLiteral, Sendable {
   public let string: String
 
   public init(_ string: String) { self.string = string }

@@ -54,7 +54,7 @@ public struct FlagValues: Sendable {
   }
 
   /// Returns nil if the flag is missing or empty.
-  public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
+  public func nonEmptyText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
 
   public func boolean(_ name: String) -> Bool {
     Bool(goText: lastValue(name, .boolean)) ?? false

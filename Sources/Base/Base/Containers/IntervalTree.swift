@@ -41,8 +41,8 @@ public struct IntervalTree<Payload: Equatable> {
 
   /// Appends the payloads of all ranges that contain `key`, ordered by start, then by end, then by
   /// insertion.
-  public func collect(containing key: Bytes, into payloads: inout [Payload]) {
-    collect(containing: key, into: &payloads, below: root)
+  public func collectPayloads(containing key: Bytes, into payloads: inout [Payload]) {
+    collectPayloads(containing: key, into: &payloads, below: root)
   }
 
   private subscript(node index: Int) -> Node {
@@ -53,14 +53,16 @@ public struct IntervalTree<Payload: Equatable> {
     set { nodes[index] = newValue }
   }
 
-  private func collect(containing key: Bytes, into payloads: inout [Payload], below index: Int) {
+  private func collectPayloads(
+    containing key: Bytes, into payloads: inout [Payload], below index: Int
+  ) {
     guard index >= 0 else { return }
     let node = self[node: index]
     if let greatest = node.greatestEnd, !(key < greatest) { return }
-    collect(containing: key, into: &payloads, below: node.left)
+    collectPayloads(containing: key, into: &payloads, below: node.left)
     if key < node.start { return }
     if node.end.map({ key < $0 }) ?? true { payloads += node.payloads }
-    collect(containing: key, into: &payloads, below: node.right)
+    collectPayloads(containing: key, into: &payloads, below: node.right)
   }
 
   // MARK: Tree structure

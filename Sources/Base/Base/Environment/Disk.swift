@@ -53,7 +53,7 @@ public enum DiskError: Error, Equatable, Sendable {
 }
 
 /// The ID of one call of `Disk.submit`. The caller chooses it, and it is returned with the result.
-public struct DiskToken: Hashable, Sendable {
+public struct DiskRequestID: Hashable, Sendable {
   public let value: UInt64
 
   public init(_ value: UInt64) {
@@ -66,7 +66,7 @@ public struct DiskToken: Hashable, Sendable {
 /// runs.
 public protocol Disk: AnyObject {
   /// Runs the operations in order, and reports the result to the disk's completion handler.
-  func submit(_ operations: [DiskOperation], token: DiskToken)
+  func submit(_ operations: [DiskOperation], token: DiskRequestID)
 
   /// Returns the sorted names in a directory, or an empty array if it does not exist. Blocks.
   func list(_ directory: FilePath?) throws(DiskError) -> [String]

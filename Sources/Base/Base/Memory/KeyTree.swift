@@ -14,7 +14,7 @@ public struct KeyTree: ~Copyable {
   public private(set) var count = 0
   /// Incremented on every structural change, which invalidates earlier cursors.
   private var generation: UInt64 = 0
-  private var hints = KeyTreeHints()
+  private var hints = KeyPositionCache()
 
   public init() {
     root = KeyTreeNode(leaf: true, in: &slab)
@@ -54,7 +54,7 @@ public struct KeyTree: ~Copyable {
     let leaves = keys.indices.map { [root] index in
       let leaf = unsafe keys[index].withUnsafeBytes { key in
         var node = root
-        for _ in 0..<depth { node = unsafe node.child(node.likelyChildPosition(key)) }
+        for _ in 0..<depth { node = unsafe node.child(node.estimatedChildPosition(key)) }
         return node
       }
       unsafe prefetch.addRange(leaf.raw, bytes: 8 * KeyTreeNode.capacity)
@@ -65,7 +65,7 @@ public struct KeyTree: ~Copyable {
     entries.reserveCapacity(keys.count)
     for (index, leaf) in leaves.enumerated() {
       unsafe keys[index].withUnsafeBytes { key in
-        guard let position = unsafe leaf.likelyPosition(key) else { return }
+        guard let position = unsafe leaf.estimatedPosition(key) else { return }
         unsafe hints.record(key, in: leaf, at: position)
         entries.append((leaf, position))
         unsafe prefetch.addRange(leaf.keys + position, bytes: 1)
@@ -86,7 +86,8 @@ public struct KeyTree: ~Copyable {
   }
 
   /// Like `set(_:to:)`, for a key that is a range of `memory`, without a temporary copy.
-  public mutating func set(_ key: Range<Int>, of memory: SegmentMemory, to value: UInt64) -> UInt64?
+  public mutating func set(_ key: Range<Int>, of memory: AppendOnlyBuffer, to value: UInt64)
+    -> UInt64?
   {
     precondition(key.lowerBound >= 0 && key.upperBound <= memory.count, "read past the end")
     defer { extendLifetime(memory) }
@@ -269,11 +270,11 @@ extension KeyTree {
     // When appending to the last leaf, leave that leaf full, so that keys that are inserted in
     // order fill their leaves completely.
     let isAppend = bound.position == leaf.count && leaf.next == nil
-    leaf.moveTail(from: isAppend ? leaf.count : leaf.count / 2, to: right)
+    leaf.moveTrailingEntries(from: isAppend ? leaf.count : leaf.count / 2, to: right)
     right.next = leaf.next
     leaf.next = right
-    leaf.recomputeKeyHeads()
-    right.recomputeKeyHeads()
+    leaf.recomputeAbbreviatedKeys()
+    right.recomputeAbbreviatedKeys()
     let target = bound.position > leaf.count || isAppend ? right : leaf
     let position = target == leaf ? bound.position : bound.position - leaf.count
     target.insert(blob, change.value, counting: 0, at: position)
@@ -307,9 +308,9 @@ extension KeyTree {
     let isAppend = position + 1 == node.count
     let middle = isAppend ? node.count - 2 : node.count / 2
     let separator = unsafe node.keys[middle]
-    node.moveTail(from: middle, to: right)
-    node.recomputeKeyHeads()
-    right.recomputeKeyHeads()
+    node.moveTrailingEntries(from: middle, to: right)
+    node.recomputeAbbreviatedKeys()
+    right.recomputeAbbreviatedKeys()
     let target = position + 1 > node.count ? right : node
     let targetPosition = target == node ? position + 1 : position + 1 - node.count
     target.insert(split.separator, value, counting: counting, at: targetPosition)
@@ -369,8 +370,8 @@ extension KeyTree {
       } else {
         unsafe source.keys[0] = separator
       }
-      source.moveTail(from: 0, to: target)
-      target.recomputeKeyHeads()
+      source.moveTrailingEntries(from: 0, to: target)
+      target.recomputeAbbreviatedKeys()
       unsafe slab.deallocate(
         source.raw, target.isLeaf ? KeyTreeNode.leafBytes : KeyTreeNode.innerBytes)
       node.remove(at: left + 1)

@@ -90,7 +90,7 @@
     let count = self.count
     let first = self.first
     guard first < count else { return (count, false) }
-    let head = unsafe keyHead(key, from: prefixLength)
+    let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)
     // Comparing heads is valid only if the key starts with the node's common prefix. Check that
     // against one stored key.
@@ -147,17 +147,17 @@
 
   /// Estimates `childPosition` from `heads`, and reads complete keys only where those are equal.
   /// The estimate is wrong if the key lacks the node's prefix.
-  func likelyChildPosition(_ key: UnsafeRawBufferPointer) -> Int {
-    let head = unsafe keyHead(key, from: prefixLength)
+  func estimatedChildPosition(_ key: UnsafeRawBufferPointer) -> Int {
+    let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)
     guard low < count, unsafe heads[low] == head else { return low - 1 }
     return unsafe childPosition(key)
   }
 
-  /// Estimates a key's position in a leaf, like `likelyChildPosition`. Returns nil if the leaf does
+  /// Estimates a key's position in a leaf, like `estimatedChildPosition`. Returns nil if the leaf does
   /// not contain the key.
-  func likelyPosition(_ key: UnsafeRawBufferPointer) -> Int? {
-    let head = unsafe keyHead(key, from: prefixLength)
+  func estimatedPosition(_ key: UnsafeRawBufferPointer) -> Int? {
+    let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)
     guard low < count, unsafe heads[low] == head else { return nil }
     guard low + 1 < count, unsafe heads[low + 1] == head else { return low }
@@ -166,7 +166,7 @@
   }
 
   /// Recomputes the common prefix from the first and last used keys, and then recomputes `heads`.
-  func recomputeKeyHeads() {
+  func recomputeAbbreviatedKeys() {
     let first = self.first
     guard first < count else {
       prefixLength = 0
@@ -174,7 +174,7 @@
     }
     prefixLength = unsafe commonPrefixLength(keys[first].bytes, keys[count - 1].bytes)
     for position in first..<count {
-      unsafe heads[position] = keyHead(keys[position].bytes, from: prefixLength)
+      unsafe heads[position] = abbreviatedKey(keys[position].bytes, from: prefixLength)
     }
   }
 
@@ -198,9 +198,9 @@
     let shares =
       unsafe other < count + 1 && commonPrefixLength(keys[other].bytes, key.bytes) >= prefixLength
     if shares && count > first {
-      unsafe heads[position] = keyHead(key.bytes, from: prefixLength)
+      unsafe heads[position] = abbreviatedKey(key.bytes, from: prefixLength)
     } else {
-      recomputeKeyHeads()
+      recomputeAbbreviatedKeys()
     }
   }
 
@@ -217,7 +217,7 @@
   }
 
   /// Moves the entries from `position` on to the end of `target`, whose keys must all be smaller.
-  func moveTail(from position: Int, to target: KeyTreeNode) {
+  func moveTrailingEntries(from position: Int, to target: KeyTreeNode) {
     let moved = count - position
     let end = target.count
     precondition(end + moved <= KeyTreeNode.capacity, "the target has no room")
@@ -268,7 +268,7 @@
 
 /// Returns eight bytes of `key` from `offset` on, big-endian and padded with zeros. These numbers
 /// sort in the same order as their keys, except that different keys may have equal numbers.
-func keyHead(_ key: UnsafeRawBufferPointer, from offset: Int) -> UInt64 {
+func abbreviatedKey(_ key: UnsafeRawBufferPointer, from offset: Int) -> UInt64 {
   // Safety: loads stay within the buffer.
   if offset + 8 <= key.count {
     return unsafe UInt64(bigEndian: key.loadUnaligned(fromByteOffset: offset, as: UInt64.self))

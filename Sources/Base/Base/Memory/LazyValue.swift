@@ -22,7 +22,7 @@ public struct LazyValue<Value: Sendable>: ~Copyable, Sendable {
 
 /// A set of the four most recently inserted numbers, for use as a property of an immutable class.
 /// It never contains zero. If threads race, an insertion may be lost.
-public struct RecentNumbers: ~Copyable, Sendable {
+public struct RecentlyInsertedNumbers: ~Copyable, Sendable {
   private let word = Atomic<UInt64>(0)
 
   public init() {}

@@ -12,7 +12,7 @@
   public init() {}
 
   /// Adds up to `bytes` written bytes, from `offset` on, to those that `loadIntoCache` reads.
-  public mutating func addRange(_ memory: SegmentMemory, at offset: Int, bytes: Int) {
+  public mutating func addRange(_ memory: AppendOnlyBuffer, at offset: Int, bytes: Int) {
     precondition(offset >= 0, "read before the start")
     // Safety: only written bytes of the block are added.
     unsafe addRange(memory.base + offset, bytes: min(bytes, memory.count - offset))
@@ -20,7 +20,7 @@
 
   /// Consumes a number that was read only to load it into the caches, so that the read is not
   /// optimized away.
-  public mutating func keepRead(_ number: Int64) {
+  public mutating func preventReadElimination(_ number: Int64) {
     sum &+= UInt8(truncatingIfNeeded: number)
   }
 

@@ -24,12 +24,12 @@ public struct NFTableWriter: ~Copyable {
   /// - Returns: The number of differences.
   /// - Throws: The kernel's error if it also rejects a newly created table.
   public mutating func synchronize(
-    _ layout: NFTLayout, elements: [String: [NFTElement]]
+    _ layout: NFTTableLayout, elements: [String: [NFTElement]]
   ) throws(Errno) -> Int {
     for attempt in 1...Self.attemptsMax {
       generation = try currentGeneration()
       do throws(Errno) {
-        guard let repairs = try repairChanges(toward: layout, elements) else { break }
+        guard let repairs = try changesToRepairTable(toward: layout, elements) else { break }
         return try commit(repairs)
       } catch .interrupted where attempt == Self.attemptsMax {
         // Concurrent writes to other tables interrupted the read. Do not recreate this table,
@@ -67,8 +67,8 @@ public struct NFTableWriter: ~Copyable {
   }
 
   /// Returns the changes that repair the table, or nil if it must be recreated.
-  private mutating func repairChanges(
-    toward layout: NFTLayout, _ elements: [String: [NFTElement]]
+  private mutating func changesToRepairTable(
+    toward layout: NFTTableLayout, _ elements: [String: [NFTElement]]
   ) throws(Errno) -> [NFTChange]? {
     guard let table = try findTable() else { return nil }
     var replies = [table]
@@ -77,7 +77,7 @@ public struct NFTableWriter: ~Copyable {
     }
     let repairs: [NFTChange]?
     do {
-      repairs = try NFTListing(of: name, family: family, from: replies).changes(toward: layout)
+      repairs = try NFTTableDump(of: name, family: family, from: replies).changes(toward: layout)
     } catch {
       throw .badMessage
     }

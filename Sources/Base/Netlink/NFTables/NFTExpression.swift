@@ -169,7 +169,7 @@ struct NFTExpression {
   }
 
   /// Sets the packet's destination address and updates the checksums that cover it.
-  static func storeDestination(_ family: IPFamily) -> Self {
+  static func setDestinationAddress(_ family: IPFamily) -> Self {
     let (offset, length) = (family.addressOffset(of: .destination), UInt32(family.addressBytes))
     // The header of IPv6 has no checksum of its own.
     let (internetChecksum, checksumOffset): (UInt32, UInt32) = family == .v4 ? (1, 10) : (0, 0)

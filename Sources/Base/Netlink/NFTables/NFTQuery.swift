@@ -20,7 +20,7 @@ public enum NFTQuery {
     makeRequest(.getTable, table: name, family, flags: [])
   }
 
-  /// Dumps a table's sets, chains and rules, for an `NFTListing`.
+  /// Dumps a table's sets, chains and rules, for an `NFTTableDump`.
   public static func layoutRequests(of table: String, family: IPFamily) -> [NetlinkMessage] {
     [.getSet, .getChain, .getRule].map { makeRequest($0, table: table, family, flags: .dump) }
   }

@@ -39,9 +39,9 @@ extension NFTStatement {
       // The kernel requires a value for a map, although it ignores the value.
       (key + set.value).loadExpressions(family) + [.modifySet(set, .delete, seconds: 0, family)]
     case .rewriteDestination(let key, let map):
-      key.loadExpressions(family) + [.lookUp(in: map), .storeDestination(family)]
+      key.loadExpressions(family) + [.lookUp(in: map), .setDestinationAddress(family)]
     case .restoreDestination:
-      [NFTField.originalAddress.loadExpression(family), .storeDestination(family)]
+      [NFTField.originalAddress.loadExpression(family), .setDestinationAddress(family)]
     case .translateDestination(let key, let map):
       key.loadExpressions(family) + [.lookUp(in: map), .destinationNAT(family)]
     case .keepDestination:

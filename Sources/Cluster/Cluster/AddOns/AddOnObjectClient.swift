@@ -14,9 +14,9 @@ struct AddOnObjectClient {
   /// The deadline for all waits.
   let deadline: Instant
 
-  typealias RetainedObject = (address: ObjectAddress, reason: String)
+  typealias RetainedObject = (address: APIObjectReference, reason: String)
 
-  private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
+  private var recordAddress: APIObjectReference { AddOnRecord.address(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
 
   func readRecord() async throws -> AddOnRecord? {
@@ -33,7 +33,7 @@ struct AddOnObjectClient {
     try await api.delete(recordAddress.path)
   }
 
-  func apply(_ object: JSONValue, at address: ObjectAddress) async throws {
+  func apply(_ object: JSONValue, at address: APIObjectReference) async throws {
     do {
       try await api.apply(object, at: address.path, manager: "keelson-addon")
     } catch {
@@ -44,7 +44,8 @@ struct AddOnObjectClient {
 
   /// Watches an object until it meets the condition, and returns false at the deadline. The
   /// condition receives nil while the object does not exist.
-  func wait(for address: ObjectAddress, until condition: (JSONValue?) -> Bool) async throws -> Bool
+  func wait(for address: APIObjectReference, until condition: (JSONValue?) -> Bool) async throws
+    -> Bool
   {
     try await api.wait(for: address.watchPath, within: timeLeft) { condition($0.first) } != nil
   }
@@ -66,7 +67,9 @@ struct AddOnObjectClient {
 
   /// Deletes the objects that belong to the add-on, in reverse order, and returns those that must
   /// be retained. PVCs are deleted only by a purge.
-  func deleteObjects(_ addresses: [ObjectAddress], purges: Bool) async throws -> [RetainedObject] {
+  func deleteObjects(_ addresses: [APIObjectReference], purges: Bool) async throws
+    -> [RetainedObject]
+  {
     var retained: [RetainedObject] = []
     let ordered = addresses.filter(\.holdsObjects) + addresses.filter { !$0.holdsObjects }
     for address in ordered.reversed() {
@@ -83,13 +86,15 @@ struct AddOnObjectClient {
   }
 
   private func reasonToKeep(
-    _ object: JSONValue, at address: ObjectAddress, purges: Bool
+    _ object: JSONValue, at address: APIObjectReference, purges: Bool
   ) async throws -> String? {
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else { return nil }
     switch address.kind {
     case "PersistentVolumeClaim": return purges ? nil : "contains data; use --purge to delete it"
     case "Namespace":
-      return try await api.remainingObject(ofNamespace: address.name).map { "still contains \($0)" }
+      return try await api.describeRemainingObject(ofNamespace: address.name).map {
+        "still contains \($0)"
+      }
     case "CustomResourceDefinition":
       return try await hasCustomResources(definition: object)
         ? "custom resources of this kind still exist" : nil
@@ -99,18 +104,18 @@ struct AddOnObjectClient {
 
   /// Deletes the object and waits until it is removed, along with its dependents and, for a PVC,
   /// its volume.
-  private func delete(_ object: JSONValue, at address: ObjectAddress) async throws {
+  private func delete(_ object: JSONValue, at address: APIObjectReference) async throws {
     let ownsPods = object["spec"]?["template"] != nil
     try await api.delete(address.path + (ownsPods ? "?propagationPolicy=Foreground" : ""))
     try await waitForDeletion(of: address)
     guard let name = object["spec"]?["volumeName"]?.string else { return }
-    let volume = ObjectAddress("v1", "PersistentVolume", name: name)
+    let volume = APIObjectReference("v1", "PersistentVolume", name: name)
     if try await api.get(volume.path)?["spec"]?["persistentVolumeReclaimPolicy"] == "Delete" {
       try await waitForDeletion(of: volume)
     }
   }
 
-  private func waitForDeletion(of address: ObjectAddress) async throws {
+  private func waitForDeletion(of address: APIObjectReference) async throws {
     if try await wait(for: address, until: { $0 == nil }) { return }
     throw CommandError(
       "timed out waiting for \(address) to be deleted",
@@ -128,10 +133,10 @@ struct AddOnObjectClient {
 
 extension APIClient {
   /// Describes an object of any kind that would be lost if the namespace were deleted.
-  public func remainingObject(ofNamespace namespace: String) async throws -> String? {
+  public func describeRemainingObject(ofNamespace namespace: String) async throws -> String? {
     let groups = try await get("/apis")?["groups"]?.array ?? []
     let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
-    for root in versions.map(ObjectAddress.pathPrefix(of:)) {
+    for root in versions.map(APIObjectReference.pathPrefix(of:)) {
       for resource in try await get(root)?["resources"]?.array ?? [] {
         guard let plural = resource["name"]?.string, let kind = resource["kind"]?.string,
           resource["namespaced"] == true,
@@ -146,7 +151,7 @@ extension APIClient {
   }
 }
 
-extension ObjectAddress {
+extension APIObjectReference {
   /// The command that explains why the object is stuck.
   public var whyCommand: String {
     "keelson why \(kind.lowercased())/\(name)" + (namespace.map { " -n \($0)" } ?? "")

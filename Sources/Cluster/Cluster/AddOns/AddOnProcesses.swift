@@ -20,12 +20,14 @@ struct AddOnProcesses {
   var desired: [(name: String, arguments: [String])] {
     AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap { host, bundle in
       guard let arguments = bundle.process?.arguments else { return nil }
-      return (host.processName, UnprivilegedStart.addingFlag(to: arguments, in: directory))
+      return (
+        host.processName, UnprivilegedStart.addingUnprivilegedFlag(to: arguments, in: directory)
+      )
     }
   }
 
   /// Updates the add-on rows in the supervisor's table, and leaves the other rows unchanged.
-  func updateTable() throws {
+  func updateProcessTable() throws {
     let files = DerivedClusterFiles(directory: directory)
     try directory.withFilesLocked {
       var table = try files.readProcessTable()
@@ -40,7 +42,7 @@ struct AddOnProcesses {
   func stopOutdatedProcesses() throws {
     let processes = try ClusterProcesses(directory: directory)
     for (name, arguments) in desired {
-      guard let running = try RunningCommand(try processes.process(name)),
+      guard let running = try ProcessCommandLine(try processes.process(name)),
         running.arguments != arguments
       else { continue }
       try processes.requestRestart(running.process, named: name)
@@ -50,7 +52,7 @@ struct AddOnProcesses {
 
   /// Removes the process of a deregistered add-on from the table, and stops it permanently.
   func stopProcess(_ name: String) throws {
-    try updateTable()
+    try updateProcessTable()
     let processes = try ClusterProcesses(directory: directory)
     _ = try processes.terminate([try processes.process(name)].compactMap(\.self), grace: Self.grace)
     try Files.removeTree(directory.pidFile(of: name))

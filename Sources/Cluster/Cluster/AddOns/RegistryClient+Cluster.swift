@@ -19,14 +19,14 @@ extension RegistryClient {
       throw CommandError(
         "the registry add-on is not enabled", advice: "run 'keelson addon enable registry'")
     }
-    try self.init(tls: plan.registryAccess(in: directory), password: password.text, loop: loop)
+    try self.init(tls: plan.registryTLSSettings(in: directory), password: password.text, loop: loop)
   }
 }
 
 extension ClusterPlan {
   /// Returns the mutual TLS settings for a command on this host that connects to the cluster's
   /// registry.
-  public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
+  public func registryTLSSettings(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = directory.credentials(leaf)
     return .client(

@@ -17,8 +17,8 @@ struct StandbyMonitor {
   private static let interval = Duration.seconds(10)
 
   /// Returns the delay before the next check, or nil on a host that can never be the standby.
-  func reconcile(_ decision: inout StandbyDecider) async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: directory)
+  func reconcile(_ decision: inout AddOnFailoverDecider) async throws -> Duration? {
+    let plan = try ClusterPlan.readExisting(in: directory)
     guard plan.roles.contains(.controlPlane),
       let addOn = AddOn.all.first(where: { $0.name == "monitoring" })
     else { return nil }
@@ -57,7 +57,7 @@ struct StandbyMonitor {
     installation.choices = record.choices
     try host.install(installation, bundle: host.addOn.bundle(host.makeContext(installation)))
     _ = try await HostCertificateSync(plan: host.plan, directory: directory, loop: loop).run()
-    try AddOnProcesses(plan: host.plan, directory: directory).updateTable()
+    try AddOnProcesses(plan: host.plan, directory: directory).updateProcessTable()
     try lock.unlock()
   }
 

@@ -27,13 +27,14 @@ extension Command {
         throw InvalidFlagError("--verify: expected a file")
       }
       printOutput(
-        try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
+        try UnverifiedBackupFile.open(path, values: values, steps: steps).verify(steps: steps)
+          .summary)
       return 0
     }
     let directory = try ClusterDirectory(clusterPath(values))
     let (passphrase, volumes) = (try values.backupPassphrase(), values.boolean("volumes"))
     var backup = ClusterBackup(
-      plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
+      plan: try ClusterPlan.readExisting(in: directory), directory: directory, loop: loop,
       passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
     backup.keepsReserve = volumes
     let stopped = try await TemporaryStoreMembers(ifNeededBy: backup)

@@ -12,12 +12,12 @@ extension ClusterBackup {
     // A store without a cluster contains only the user's keys.
     guard !plan.isStoreOnly else { return }
     let (host, time) = (plan.hostName, archive.manifest.created)
-    var record = BackupRecord(host: host, interval: nil, since: time)
-    record.lastSuccess = BackupRecord.Success(
+    var record = HostBackupStatus(host: host, interval: nil, since: time)
+    record.lastSuccess = HostBackupStatus.Success(
       time: time, location: archive.name, sizeBytes: Int64(clamping: archive.sizeBytes),
       omittedVolumes: archive.omittedVolumes)
     let put = PutRequest(
-      key: Bytes(BackupRecord.key(of: host) + "/manual"), value: Bytes(record.json.text()))
+      key: Bytes(HostBackupStatus.key(of: host) + "/manual"), value: Bytes(record.json.text()))
     do {
       _ = try await access.withStore(timeout: .seconds(2)) { try await $0.client.put(put) }
     } catch {

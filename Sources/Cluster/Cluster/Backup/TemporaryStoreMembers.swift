@@ -23,7 +23,7 @@ final class TemporaryStoreMembers {
   init?(ifNeededBy backup: ClusterBackup) async throws {
     let (plan, directory) = (backup.plan, backup.directory)
     let running = try ClusterProcesses(directory: directory)
-    let members = plan.members.filter { directory.data(of: $0).exists }
+    let members = plan.members.filter { directory.memberDataDirectory(of: $0).exists }
     func isHostStopped() throws -> Bool {
       try !running.isSupervised()
         && (members.map(\.name) + plan.nodes).allSatisfy { try running.process($0) == nil }

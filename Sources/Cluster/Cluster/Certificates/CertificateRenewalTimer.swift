@@ -38,13 +38,13 @@ final class CertificateRenewalTimer {
 
   private func syncIfDue() {
     let now = Machine.wallTime()
-    let idlePeriod = idlePeriod.flatMap { $0.contains(now) ? $0 : nil } ?? sync(at: now)
+    let idlePeriod = idlePeriod.flatMap { $0.contains(now) ? $0 : nil } ?? syncCertificates(at: now)
     self.idlePeriod = idlePeriod
     let remaining = Duration.milliseconds(idlePeriod.upperBound.milliseconds - now.milliseconds)
     scheduleCheck(after: min(Self.clockCheckInterval, remaining))
   }
 
-  private func sync(at now: WallTime) -> Range<WallTime> {
+  private func syncCertificates(at now: WallTime) -> Range<WallTime> {
     func timeFromNow(by time: Duration) -> WallTime {
       WallTime(milliseconds: now.milliseconds + time.milliseconds)
     }

@@ -21,7 +21,7 @@ struct CertificateSync {
   var createsMissingCAs = false
   var scope = Scope.everything
   /// The hosts that a rotation waits for, unless `isForced` is set.
-  var hosts = RotationPlan.ReportingHosts()
+  var hosts = CARotationPlan.HostRotationProgress()
   var isForced = false
   /// Whether to replace CAs that are expired or not yet valid. If set, no other rotation step is
   /// performed.
@@ -84,7 +84,7 @@ struct CertificateSync {
     if !replacesInvalid { try checkClock(now, against: authorities) }
     guard scope != .leaves else { return authorities.signer }
     try authorities.moveSignerFirst()
-    var rotation = RotationPlan(now: now, validity: settings)
+    var rotation = CARotationPlan(now: now, validity: settings)
     (rotation.hosts, rotation.isForced) = (hosts, isForced)
     let steps =
       replacesInvalid

@@ -32,7 +32,7 @@ extension Command {
     try requireOwnership(of: directory)
     let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
       .run(renewsAll: true)
-    printSteps(outcome)
+    printRotationSteps(outcome)
     printOutput(
       "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
     return 0
@@ -51,11 +51,11 @@ extension Command {
       help: "continue even if hosts have not applied the previous step and lose access")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    let named = try values.operands.map { try domain(ofCA: $0, in: plan) }
+    let named = try values.operands.map { try trustDomain(ofCA: $0, in: plan) }
     try requireOwnership(of: directory)
     let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
       .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
-    printSteps(outcome)
+    printRotationSteps(outcome)
     let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(\.step)
     if steps.contains(.introduce) {
       printOutput("Update every copy of the kubeconfig, then run this command again.")
@@ -100,13 +100,13 @@ extension Command {
     }
   }
 
-  private static func printSteps(_ outcome: CertificateSync.Outcome) {
+  private static func printRotationSteps(_ outcome: CertificateSync.Outcome) {
     for (domain, step) in outcome.steps {
       printOutput("\(domain.caName): \(step.resultDescription)")
     }
   }
 
-  private static func domain(ofCA name: String, in plan: ClusterPlan) throws(InvalidFlagError)
+  private static func trustDomain(ofCA name: String, in plan: ClusterPlan) throws(InvalidFlagError)
     -> TrustDomain
   {
     guard let domain = TrustDomain(rawValue: name), plan.domains.contains(domain) else {

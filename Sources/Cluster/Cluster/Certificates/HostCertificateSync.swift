@@ -59,7 +59,9 @@ struct HostCertificateSync {
     var due = WallTime(milliseconds: .max)
     for var leaf in LeafCertificateSpec.all(of: plan, in: directory) {
       if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
-      if !requiresAllNames { leaf.hostNames.removeAll { $0.hasSuffix(bytes: DenyList.domain) } }
+      if !requiresAllNames {
+        leaf.hostNames.removeAll { $0.hasSuffix(bytes: CertificateDenyList.domain) }
+      }
       guard let existing = try files.readLeafCertificate(leaf.name),
         let signer = try files.readCertificates(leaf.domain.caName).first,
         leaf.isSatisfied(by: existing, signer: signer, at: now, validity: validity)
@@ -69,8 +71,8 @@ struct HostCertificateSync {
     return due
   }
 
-  func nextRotationTime(hosts: RotationPlan.ReportingHosts) throws -> WallTime {
-    var rotation = RotationPlan(now: Machine.wallTime(), validity: plan.certificateValidity)
+  func nextRotationTime(hosts: CARotationPlan.HostRotationProgress) throws -> WallTime {
+    var rotation = CARotationPlan(now: Machine.wallTime(), validity: plan.certificateValidity)
     rotation.hosts = hosts
     let times = try directory.withFilesLocked {
       try plan.domains.compactMap {
@@ -81,7 +83,7 @@ struct HostCertificateSync {
   }
 
   /// Returns true if this host uses these CAs, and all its certificates are from their signers.
-  func hasApplied(_ authorities: SharedCAs) throws -> Bool {
+  func isUsingCAs(_ authorities: SharedCAs) throws -> Bool {
     guard try SharedCAs.load(in: directory) == authorities else { return false }
     return try LeafCertificateSpec.all(of: plan, in: directory).allSatisfy { leaf in
       guard let signer = try files.readCertificates(leaf.domain.caName).first else { return false }
@@ -121,11 +123,11 @@ struct HostCertificateSync {
     // Apply the stored CAs first, so that this host does not skip a step.
     try current.save(in: directory)
     _ = try await run()
-    var sync = try stagedSync()
+    var sync = try makeStagingSync()
     sync.rotated = domains
-    sync.hosts = try await store.records().rotationHosts(of: plan, in: directory)
+    sync.hosts = try await store.records().hostsReportingCARotation(of: plan, in: directory)
     sync.isForced = isForced
-    let (outcome, next) = try runStagedSync(sync, on: current)
+    let (outcome, next) = try runStagingSync(sync, on: current)
     guard !outcome.steps.isEmpty else { return outcome }
     guard try await store.replace(casAtRevision: revision, with: next) else {
       throw CommandError(
@@ -149,9 +151,9 @@ struct HostCertificateSync {
         "\(directory.sharedCAsFile) is missing or damaged",
         advice: "copy it from another host or from a backup")
     }
-    var sync = try stagedSync()
+    var sync = try makeStagingSync()
     sync.replacesInvalid = true
-    var (outcome, next) = try runStagedSync(sync, on: current)
+    var (outcome, next) = try runStagingSync(sync, on: current)
     guard !outcome.steps.isEmpty else { return outcome }
     next.generation = RestorePlan.caGeneration(after: current.generation, at: Machine.wallTime())
     try next.save(in: directory)
@@ -160,18 +162,18 @@ struct HostCertificateSync {
   }
 
   /// Returns a `CertificateSync` for a staging directory, so that the CAs change atomically.
-  private func stagedSync() throws -> CertificateSync {
+  private func makeStagingSync() throws -> CertificateSync {
     let staging = try ClusterDirectory("\(directory.run)/draft-\(Machine.processID)")
     return CertificateSync(plan: plan, directory: staging, scope: .authorities)
   }
 
-  private func runStagedSync(_ sync: CertificateSync, on current: SharedCAs) throws
+  private func runStagingSync(_ sync: CertificateSync, on current: SharedCAs) throws
     -> (Outcome, SharedCAs)
   {
     let (staging, key) = (sync.directory, try SymmetricKey.requireClusterKey(in: directory))
     let result = Result {
       try staging.create()
-      try current.unpack(into: staging, key: key)
+      try current.writeCAFiles(into: staging, key: key)
       let outcome = try sync.run()
       let next = try SharedCAs(of: plan, in: staging, key: key, generation: current.generation + 1)
       return (outcome, next)
@@ -182,10 +184,10 @@ struct HostCertificateSync {
 }
 
 extension ClusterRecords {
-  func rotationHosts(of plan: ClusterPlan, in directory: ClusterDirectory) throws
-    -> RotationPlan.ReportingHosts
+  func hostsReportingCARotation(of plan: ClusterPlan, in directory: ClusterDirectory) throws
+    -> CARotationPlan.HostRotationProgress
   {
-    RotationPlan.ReportingHosts(
+    CARotationPlan.HostRotationProgress(
       try allHosts(historyIn: directory), excluding: try plan.requireMembership().host.name,
       reports: reports, generation: authorities?.generation ?? 0)
   }

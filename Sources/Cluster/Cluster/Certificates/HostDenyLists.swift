@@ -14,10 +14,10 @@ struct HostDenyLists {
   /// if its deny list file exists.
   func write() throws {
     try directory.withFilesLocked {
-      let history = try HostHistory(in: directory)
-      var empty = DenyList()
+      let history = try HostMembershipHistory(in: directory)
+      var empty = CertificateDenyList()
       empty.hostNames = history.removed.sorted().map(LeafCertificateSpec.hostName(ofUID:))
-      var lists: [TrustDomain: DenyList] = [:]
+      var lists: [TrustDomain: CertificateDenyList] = [:]
       for revocation in history.revocations.values.sorted(by: { $0.time < $1.time }) {
         let backdating = CertificateProfile.backdating.milliseconds
         let limit = WallTime(milliseconds: revocation.time.milliseconds - backdating)
@@ -26,7 +26,8 @@ struct HostDenyLists {
         }
       }
       for domain in plan.domains {
-        let path = DenyList.path(forTrustedFile: plan.caBundlePath(domain, in: directory))
+        let path = CertificateDenyList.path(
+          forTrustedFile: plan.caBundlePath(domain, in: directory))
         try Files.update(path, to: (lists[domain] ?? empty).encoded, mode: 0o644)
       }
     }

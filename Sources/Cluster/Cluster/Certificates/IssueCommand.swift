@@ -63,7 +63,7 @@ private struct ReconcilerCertificate {
           + "choose a prefix without it")
     }
     (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
-    directory = try resolvedDirectory(values.givenText("out") ?? name)
+    directory = try resolvedDirectory(values.nonEmptyText("out") ?? name)
     // The client.json of a cluster's directory must not be replaced.
     if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
       throw InvalidFlagError(

@@ -61,7 +61,9 @@ struct LeafCertificateSpec {
     if plan.isStoreOnly {
       leaves += ClusterComponent.Role.allCases.compactMap { sidecarSpec($0, in: plan) }
     }
-    leaves += plan.nodes.flatMap { Self.leafSpecs(ofNode: $0, in: plan, at: network?.site(of: $0)) }
+    leaves += plan.nodes.flatMap {
+      Self.leafSpecs(ofNode: $0, in: plan, at: network?.networkNamespace(of: $0))
+    }
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += controlPlaneLeaves }
     let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
@@ -96,7 +98,7 @@ struct LeafCertificateSpec {
   static func organization(ofUID uid: String) -> String { "host:" + uid }
 
   /// Returns the DNS name by which a deny list selects the client certificates of one host.
-  static func hostName(ofUID uid: String) -> String { uid + DenyList.domain }
+  static func hostName(ofUID uid: String) -> String { uid + CertificateDenyList.domain }
 
   /// Whether the certificate is revoked when its host is removed. Users copy the administrator's
   /// certificate to other machines, so that one is not.
@@ -199,7 +201,7 @@ struct LeafCertificateSpec {
   }
 
   private static func leafSpecs(
-    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NamespaceSite?
+    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NodeNetworkNamespace?
   ) -> [LeafCertificateSpec] {
     let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
     // A node must not get a certificate for an address of the API servers. Pods trust the agents'

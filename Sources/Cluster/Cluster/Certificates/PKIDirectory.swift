@@ -64,7 +64,7 @@ struct PKIDirectory {
 
   /// Completes a replacement that was interrupted between its two renames. This matters for a
   /// certificate that is needed to request its own renewal.
-  func finishReplacement(of name: String) throws {
+  func finishInterruptedReplacement(of name: String) throws {
     let pendingName = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
       guard Files.exists(cluster.certificateFile(pendingName)),

@@ -64,12 +64,12 @@ struct SharedCAs: Hashable, Sendable {
         newest = saved
       }
       try Files.update(directory.sharedCAsFile, to: Bytes(newest.json.text(.indented) + "\n"))
-      try newest.unpack(into: directory, key: try SymmetricKey.readClusterKey(in: directory))
+      try newest.writeCAFiles(into: directory, key: try SymmetricKey.readClusterKey(in: directory))
     }
   }
 
   /// Writes the CA certificates, and also the private keys if the cluster key is given.
-  func unpack(into directory: ClusterDirectory, key: SymmetricKey?) throws {
+  func writeCAFiles(into directory: ClusterDirectory, key: SymmetricKey?) throws {
     if let key {
       let keys = try privateKeys(decryptedWith: key)
       for name in Self.keyNames {
@@ -86,7 +86,7 @@ struct SharedCAs: Hashable, Sendable {
     }
   }
 
-  func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
+  func signingCAs(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
     let keys = try privateKeys(decryptedWith: key)
     return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
       guard let certificates = trusted[domain.caName], let pem = keys[domain.caName]?.string

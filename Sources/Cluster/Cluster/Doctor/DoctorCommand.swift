@@ -15,7 +15,7 @@ extension Command {
     let directory = try ClusterDirectory(clusterPath(values))
     let plan = try ClusterPlan.read(directory)
     let isForProduction = values.boolean("production")
-    if isForProduction { try ClusterPlan.existing(in: directory).requireControlPlane() }
+    if isForProduction { try ClusterPlan.readExisting(in: directory).requireControlPlane() }
     var report = DoctorReport()
     await HostChecks(plan: plan, directory: directory).run(into: &report)
     if let plan {

@@ -20,7 +20,7 @@ final class FirewallMonitor {
   /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
   private var persistentErrors: [FirewallTable?: OperationalProblem] = [:] {
     didSet {
-      ProcessProblems.set(
+      ProcessProblemsFile.set(
         persistentErrors.values.sorted { $0.message < $1.message }, of: "firewall")
     }
   }

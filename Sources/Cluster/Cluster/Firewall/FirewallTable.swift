@@ -29,11 +29,12 @@ enum FirewallTable: Hashable {
         of: FirewallChain.hooks + keelsonChains, in: "filter", family: family)
       if !version.isEmpty { found.append((.iptables(family, isLegacy: false), version)) }
     }
-    let chains = FirewallChain.hooks.map(FirewalldListing.baseChain) + keelsonChains
+    let chains = FirewallChain.hooks.map(FirewalldNFTablesRuleset.baseChain) + keelsonChains
     let version = try NFTablesReader.chainFingerprint(
-      of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldListing.table, family: nil)
+      of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldNFTablesRuleset.table,
+      family: nil)
     guard !version.isEmpty else { return found }
-    let isOwned = try NFTablesReader.hasOwnerFlag(table: FirewalldListing.table)
+    let isOwned = try NFTablesReader.hasOwnerFlag(table: FirewalldNFTablesRuleset.table)
     return found + [(isOwned ? .firewalldPolicies : .firewalld, version)]
   }
 
@@ -44,8 +45,10 @@ enum FirewallTable: Hashable {
       return IPTablesListing(try runFirewallTool("save", ["-t", "filter"]), family: family)
         .planUpdate(to: rules)
     case .firewalld:
-      let arguments = ["--handle", "--terse", "list", "table", "inet", FirewalldListing.table]
-      return FirewalldListing(try runFirewallTool("", arguments)).planUpdate(to: rules)
+      let arguments = [
+        "--handle", "--terse", "list", "table", "inet", FirewalldNFTablesRuleset.table,
+      ]
+      return FirewalldNFTablesRuleset(try runFirewallTool("", arguments)).planUpdate(to: rules)
     case .firewalldPolicies: return try FirewalldClient().planUpdate(to: rules)
     }
   }

@@ -19,14 +19,14 @@ struct HostFirewall {
   }
 
   func desiredRules() throws -> [FirewallRule] {
-    isManaged ? try ClusterTraffic(plan, directory: directory).rules : []
+    isManaged ? try RequiredFirewallTraffic(plan, directory: directory).rules : []
   }
 
   /// Updates the rules in one table. It reads `cluster.json` again under the lock, so that a
   /// concurrent update cannot restore older rules.
   func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
     try updateTable(table) {
-      try HostFirewall(plan: try .existing(in: directory), directory: directory).desiredRules()
+      try HostFirewall(plan: try .readExisting(in: directory), directory: directory).desiredRules()
     }
   }
 

@@ -82,7 +82,8 @@ enum NFTablesReader {
 
   /// Returns the node ports and external addresses of the host's proxy if it uses IPVS. The IPVS
   /// table is not used, because it also lists the services of other programs.
-  static func ipvsFrontends(_ family: IPFamily) throws(Errno) -> [ClusterTraffic.Frontend] {
+  static func ipvsFrontends(_ family: IPFamily) throws(Errno) -> [RequiredFirewallTraffic.Frontend]
+  {
     var kernel = try NetlinkSocket(.netfilter)
     var keys: [[UInt8]] = []
     for set in NFTablesPlan.externalFrontendSets {

@@ -22,26 +22,26 @@ struct FleetReboot {
     guard let controlPlaneHost = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) })
     else { throw InvalidFlagError("the inventory file has no control plane host") }
     let selected = hosts.filter { names.isEmpty || names.contains($0.name) }
-    let before = try readRebootCheck(on: controlPlaneHost)
+    let before = try readClusterStatusForReboot(on: controlPlaneHost)
     for host in selected { try requireRebootable(host, before) }
     for host in selected {
-      if let reason = try readRebootCheck(on: controlPlaneHost).degradation {
+      if let reason = try readClusterStatusForReboot(on: controlPlaneHost).degradation {
         throw Self.degradedClusterError(reason, host)
       }
       try await reboot(
         host, controlPlaneHost: controlPlaneHost,
-        drains: before.lostService(without: host.entry.host) == nil)
+        drains: before.outageReason(without: host.entry.host) == nil)
     }
   }
 
-  private func requireRebootable(_ host: RemoteHost, _ check: RebootCheck) throws {
+  private func requireRebootable(_ host: RemoteHost, _ check: RebootSafetyCheck) throws {
     if let reason = check.degradation { throw Self.degradedClusterError(reason, host) }
-    if !allowsDowntime, let loss = check.lostService(without: host.entry.host) {
+    if !allowsDowntime, let loss = check.outageReason(without: host.entry.host) {
       throw CommandError(
         "refusing to reboot \(host.name): \(loss) while it is down",
         advice: "to reboot it anyway, add --allow-downtime")
     }
-    guard try host.inspect(files: []).service?.isEnabledAndActive == true else {
+    guard try host.readHostState(files: []).service?.isEnabledAndActive == true else {
       throw CommandError(
         "refusing to reboot \(host.name): it does not start Keelson at boot",
         advice: "run 'keelson fleet apply'; the host must use systemd")
@@ -79,7 +79,7 @@ struct FleetReboot {
       timeoutError(at: host, lastError)
     } _: { () -> Bool? in
       do {
-        guard let reason = try readRebootCheck(on: controlPlaneHost).degradation else {
+        guard let reason = try readClusterStatusForReboot(on: controlPlaneHost).degradation else {
           return true
         }
         lastError = reason
@@ -105,11 +105,13 @@ struct FleetReboot {
   }
 
   /// Reads the cluster status. A fixed first line separates it from any login banner.
-  private func readRebootCheck(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
+  private func readClusterStatusForReboot(on controlPlaneHost: RemoteHost) throws
+    -> RebootSafetyCheck
+  {
     let output = try controlPlaneHost.runShellCommand(
       "echo keelson-status; keelson status -o json || true")
     let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()
-    return RebootCheck(
+    return RebootSafetyCheck(
       status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)
   }
 

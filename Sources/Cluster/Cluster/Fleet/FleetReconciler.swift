@@ -115,7 +115,7 @@ struct FleetReconciler {
   }
 
   private func inspect(_ host: RemoteHost) throws -> FleetPlan.HostState {
-    try host.inspect(files: files.keys.sorted())
+    try host.readHostState(files: files.keys.sorted())
   }
 
   private mutating func printChanges(_ host: RemoteHost, _ observation: FleetPlan.HostState) throws

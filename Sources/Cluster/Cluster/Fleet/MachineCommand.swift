@@ -65,12 +65,12 @@ extension RemoteHost {
     ]
     self.init(
       entry: FleetInventory.HostEntry(host: host, destination: "\(address)"),
-      ssh: try Self.sshCommandLine(options: options.map { ($0, values.givenText($1)) }))
+      ssh: try Self.sshCommandLine(options: options.map { ($0, values.nonEmptyText($1)) }))
   }
 
   fileprivate func installKeelson() throws {
     let steps = StepPrinter()
-    guard try !inspect(files: []).hasCluster else {
+    guard try !readHostState(files: []).hasCluster else {
       throw CommandError(
         "\(entry.destination) already belongs to a cluster",
         advice: "use 'keelson fleet apply' to repair or upgrade it")

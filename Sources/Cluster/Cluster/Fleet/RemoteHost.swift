@@ -79,7 +79,7 @@ struct RemoteHost {
   }
 
   /// Reads the host's state. Each output line has a prefix, so that a login banner is ignored.
-  func inspect(files: [String]) throws -> FleetPlan.HostState {
+  func readHostState(files: [String]) throws -> FleetPlan.HostState {
     func digest(of path: String, as marker: String) -> String {
       "if [ -f \(path) ]; then echo keelson-\(marker) $(sha256sum < \(path)); fi"
     }

@@ -19,15 +19,15 @@ struct HostRegistration {
     var description: String { message }
   }
 
-  func makeRegistrationPlan(_ records: ClusterRecords) throws -> RegistrationPlan {
+  func makeRegistrationPlan(_ records: ClusterRecords) throws -> HostRegistrationPlan {
     let membership = try plan.requireMembership()
-    return RegistrationPlan(
+    return HostRegistrationPlan(
       host: membership.host, servers: membership.servers, list: records.hostList,
-      history: try HostHistory(in: directory, adding: records))
+      history: try HostMembershipHistory(in: directory, adding: records))
   }
 
   /// Registers or updates this host in the store, and returns a description of the change.
-  func perform(_ step: RegistrationPlan.Step, _ records: ClusterRecords, _ store: HostStore)
+  func perform(_ step: HostRegistrationPlan.Step, _ records: ClusterRecords, _ store: HostStore)
     async throws -> String
   {
     let localHost = try plan.requireMembership().host
@@ -35,7 +35,7 @@ struct HostRegistration {
     let updated = "updated this host's address and roles in the host list"
     switch step {
     case .register(let host):
-      try checkAuthorities(records)
+      try checkCAsBelongToCluster(records)
       do {
         try await store.registerAgain(host, historyIn: directory)
       } catch let rejection as HostList.Rejection {
@@ -47,7 +47,7 @@ struct HostRegistration {
       }
     case .announce:
       try await HostJoin(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
-        .announceHost()
+        .publishHostRecord()
       return "announced this host's servers again"
     case .update:
       _ = try await store.changeHost(to: localHost, in: plan, historyIn: directory, loop: loop)
@@ -64,14 +64,14 @@ struct HostRegistration {
   /// removed host, so this queries the bootstrap servers.
   func isRemoved() async throws -> Bool {
     let uid = try plan.requireMembership().host.uid
-    if try HostHistory(in: directory).removed.contains(uid) { return true }
+    if try HostMembershipHistory(in: directory).removed.contains(uid) { return true }
     return await BootstrapClient(directory: directory, loop: loop).isHostRemoved(plan)
   }
 
-  private func checkAuthorities(_ records: ClusterRecords) throws {
+  private func checkCAsBelongToCluster(_ records: ClusterRecords) throws {
     guard let key = try SymmetricKey.readClusterKey(in: directory) else { return }
     do {
-      _ = try records.authorities?.signers(key: key)
+      _ = try records.authorities?.signingCAs(key: key)
     } catch {
       throw HostRejectedError(
         message: "the store contains the data of another cluster; if you restored that cluster's "
@@ -85,7 +85,7 @@ extension HostStore {
   /// host was removed or conflicts with another host.
   func registerAgain(_ host: Host, historyIn directory: ClusterDirectory) async throws {
     _ = try await updateHost { records in
-      try HostHistory(in: directory, adding: records).hostRecord(
+      try HostMembershipHistory(in: directory, adding: records).hostRecord(
         registering: host, in: records.hostList)
     }
   }
@@ -94,11 +94,11 @@ extension HostStore {
 extension ClusterRecords {
   /// Returns the cluster's hosts, including those that have yet to register again after a restore.
   func allHosts(historyIn directory: ClusterDirectory) throws -> HostList {
-    try HostHistory(in: directory, adding: self).includingMissing(hostList)
+    try HostMembershipHistory(in: directory, adding: self).includingUnregisteredHosts(hostList)
   }
 }
 
-extension HostHistory {
+extension HostMembershipHistory {
   /// Reads this host's history, and adds the store's records.
   init(in directory: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
     self.init(try Files.readJSON(directory.hostHistoryFile))

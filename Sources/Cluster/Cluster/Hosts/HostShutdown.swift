@@ -24,7 +24,7 @@ struct HostShutdown {
 
   /// Records the removal, so that `keelson up` does not start the host again.
   func recordRemoval(of host: Host) throws {
-    var history = try HostHistory(in: directory)
+    var history = try HostMembershipHistory(in: directory)
     history.recordHosts(HostList(), removed: [host.uid])
     try history.save(in: directory)
   }

@@ -22,7 +22,7 @@ struct HostStore {
   var objects: DirectObjectClient { DirectObjectClient(client: client) }
 
   /// Runs `body`, and closes the client even if it throws.
-  func closingAfter<Value>(_ body: () async throws -> Value) async throws -> Value {
+  func runAndClose<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       let value = try await body()
       await client.close()
@@ -114,12 +114,12 @@ struct HostStore {
     _ = try await client.txn(TxnRequest(success: writes.flatMap(\.operations)))
   }
 
-  func memberPlan(for host: Host) async throws -> MemberPlan {
+  func memberPlan(for host: Host) async throws -> StoreMemberJoinPlan {
     let member = ClusterPlan.Member(of: host)
-    return MemberPlan(
+    return StoreMemberJoinPlan(
       name: member.name, peerURL: member.peerURL(at: host.address),
       members: try await client.memberList().members.map {
-        MemberPlan.MemberEntry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
+        StoreMemberJoinPlan.MemberEntry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
       })
   }
 
@@ -170,7 +170,7 @@ struct HostStore {
   }
 
   /// Stores the CAs of a host unless the store has the same or a later generation.
-  func upload(_ localCAs: SharedCAs) async throws {
+  func uploadCAsIfNewer(_ localCAs: SharedCAs) async throws {
     let (stored, revision) = try await sharedCAs()
     guard localCAs.generation > stored.generation else { return }
     _ = try await replace(casAtRevision: revision, with: localCAs)
@@ -179,21 +179,21 @@ struct HostStore {
   // MARK: - Tokens
 
   /// Stores a join token's grant under a lease that expires after `seconds`.
-  func addGrant(_ grant: JoinTokenGrant, id: String, seconds: Int64) async throws {
+  func addJoinTokenGrant(_ grant: JoinTokenRecord, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(
       PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
   }
 
   /// Returns the grants by token ID.
-  func joinGrants() async throws -> [String: JoinTokenGrant] {
+  func joinTokenGrants() async throws -> [String: JoinTokenRecord] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
-      $0[$1.key.dropFirst(prefix.count).text] = JoinTokenGrant(try? JSONValue(parsing: $1.value))
+      $0[$1.key.dropFirst(prefix.count).text] = JoinTokenRecord(try? JSONValue(parsing: $1.value))
     }
   }
 
-  func removeGrant(id: String) async throws -> Bool {
+  func removeJoinTokenGrant(id: String) async throws -> Bool {
     try await client.deleteRange(DeleteRangeRequest(key: Bytes(Self.tokensPrefix + id))).deleted > 0
   }
 }

@@ -59,8 +59,8 @@ private struct HostReset {
         try HostRemovalPlan.recordToRemove(leaving: try plan.requireMembership().host, in: hosts)
       }
     }
-    if plan.membership != nil { directory.setUsedMarker(true) }
-    let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
+    if plan.membership != nil { directory.setClusterCreatedMarker(true) }
+    let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
     for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
       switch step {
       case .stopComponents: try stop.stopAllButStore()

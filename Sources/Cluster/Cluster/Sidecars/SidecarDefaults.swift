@@ -52,7 +52,7 @@ public enum SidecarDefaults {
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
-    try recordProcess(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
+    try writePIDFile(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var keepsFlag = true
@@ -70,7 +70,7 @@ public enum SidecarDefaults {
 
   /// Writes this process's PID file for `keelson status` and `keelson store down`. Of several
   /// replicas, it names the one that started last.
-  private static func recordProcess(
+  private static func writePIDFile(
     _ name: String, hasReplicas: Bool, in directory: ClusterDirectory
   )
     throws

@@ -103,7 +103,7 @@ struct SidecarPlan {
     guard var plan = try readPlan() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
-      let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
+      let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
     }

@@ -61,8 +61,9 @@ struct SidecarStatus {
     }
     for server in plan.apiServers {
       try await addSidecarEntry(server.name, "apiserver", .apiServerDown) { _ in
-        try await ReadinessProbe(plan: plan, directory: directory, loop: loop).doesTimeOut(
-          at: server.url)
+        try await ReadinessProbe(plan: plan, directory: directory, loop: loop)
+          .readinessRequestTimesOut(
+            at: server.url)
       }
     }
     for node in plan.nodes {
@@ -79,7 +80,8 @@ struct SidecarStatus {
         try await addSidecarEntry(daemon.name, command, finding) { _ in
           // Without the bridge, the request would go to the default gateway.
           if let bridge = network.bridge, try bridge.lookUpOwner() != .thisCluster { return true }
-          return await ReadinessProbe(loop: loop).doesTimeOut(at: "http://\(daemon.health)")
+          return await ReadinessProbe(loop: loop).readinessRequestTimesOut(
+            at: "http://\(daemon.health)")
         }
       }
     }
@@ -89,7 +91,7 @@ struct SidecarStatus {
   /// Returns the candidates of all elections, on any host.
   static func electionRows(_ client: StoreClient) async throws(StoreError) -> [[String]] {
     var rows = try await LeaderElections.read(client).summaries.map {
-      [printable($0), "-", "-", $1]
+      [quotedIfUnprintable($0), "-", "-", $1]
     }
     var elections: [Bytes: [KeyValue]] = [:]
     var request = RangeRequest(prefix: reconcilers)
@@ -111,8 +113,8 @@ struct SidecarStatus {
       for (rank, key) in candidates.sorted(by: { $0.createRevision < $1.createRevision })
         .enumerated()
       {
-        let state = "\(rank == 0 ? "leader" : "standby"), \(printable(key.value.text))"
-        rows.append([printable(name), "-", "-", state])
+        let state = "\(rank == 0 ? "leader" : "standby"), \(quotedIfUnprintable(key.value.text))"
+        rows.append([quotedIfUnprintable(name), "-", "-", state])
       }
     }
     return rows
@@ -129,7 +131,7 @@ struct SidecarStatus {
   }
 
   /// Quotes unprintable text, because any writer of an election key controls its contents.
-  private static func printable(_ text: String) -> String {
+  private static func quotedIfUnprintable(_ text: String) -> String {
     text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
       ? text : GoStringFormatting.quoted(text)
   }

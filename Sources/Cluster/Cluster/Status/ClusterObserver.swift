@@ -22,20 +22,25 @@ struct ClusterObserver: Sendable {
   private struct StoredClusterState: Sendable {
     var hosts: [Host]?
     var nodes: [String: NodeHealth] = [:]
-    var backups: [BackupRecord]?
+    var backups: [HostBackupStatus]?
     var failedAddOns: [HealthSnapshot.FailedAddOn] = []
   }
 
-  func health() async throws -> ClusterHealth { try await observe(localOnly: false).health }
+  func health() async throws -> ClusterHealth {
+    try await readStatusAndHealth(localOnly: false).health
+  }
 
   /// Observes twice before it reports a lost quorum while a majority of the members responds,
   /// because they may be electing a leader.
-  func observe(localOnly: Bool) async throws -> (status: ClusterStatus, health: ClusterHealth) {
-    let first = try await observeOnce(localOnly: localOnly)
-    return first.health.store.mayBeElecting ? try await observeOnce(localOnly: localOnly) : first
+  func readStatusAndHealth(localOnly: Bool) async throws -> (
+    status: ClusterStatus, health: ClusterHealth
+  ) {
+    let first = try await readStatusAndHealthOnce(localOnly: localOnly)
+    return first.health.store.mayBeElecting
+      ? try await readStatusAndHealthOnce(localOnly: localOnly) : first
   }
 
-  private func observeOnce(localOnly: Bool) async throws -> (
+  private func readStatusAndHealthOnce(localOnly: Bool) async throws -> (
     status: ClusterStatus, health: ClusterHealth
   ) {
     // Reading the local copy of the host list needs no quorum.
@@ -43,7 +48,8 @@ struct ClusterObserver: Sendable {
     async let first = queryHosts(known)
     async let reading = localOnly ? StoredClusterState() : readStore()
     async let apiAddress = localOnly ? nil : probeAPIAddress()
-    let (status, report) = try await HostHealth.observe(plan, directory: directory, loop: loop)
+    let (status, report) = try await HostHealth.readStatusAndHealth(
+      plan, directory: directory, loop: loop)
     let stored = try await reading
     let hosts = stored.hosts ?? known
     let added = hosts.filter { host in !known.contains { Self.isSameHost($0, host) } }
@@ -124,11 +130,11 @@ struct ClusterObserver: Sendable {
     guard let (client, records) = try await access.firstServingMember() else {
       return StoredClusterState()
     }
-    return try await HostStore(client).closingAfter {
+    return try await HostStore(client).runAndClose {
       var stored = StoredClusterState()
-      let prefix = Bytes(BackupRecord.keyPrefix)
+      let prefix = Bytes(HostBackupStatus.keyPrefix)
       stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
-        BackupRecord(try? JSONValue(parsing: $0.value))
+        HostBackupStatus(try? JSONValue(parsing: $0.value))
       }
       if plan.roles.contains(.controlPlane) {
         stored.failedAddOns = (try? await HostStore(client).failedAddOns()) ?? []

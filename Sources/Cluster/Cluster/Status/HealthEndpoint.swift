@@ -50,11 +50,12 @@ struct HealthEndpoint: Sendable {
 
   func respond(to request: HTTPRequest) async -> (StatusCode, JSONValue) {
     do {
-      let plan = try ClusterPlan.existing(in: directory)
+      let plan = try ClusterPlan.readExisting(in: directory)
       guard try isMember(request.peer.identity, plan) else {
         return (.forbidden, ["error": "this request requires the certificate of a current host"])
       }
-      var health = try await HostHealth.observe(plan, directory: directory, loop: loop).health
+      var health = try await HostHealth.readStatusAndHealth(plan, directory: directory, loop: loop)
+        .health
       health.time = Machine.wallTime()
       return (.ok, health.json)
     } catch {
@@ -67,7 +68,7 @@ struct HealthEndpoint: Sendable {
   /// reach the store.
   private func isMember(_ peer: CertificateIdentity?, _ plan: ClusterPlan) throws -> Bool {
     guard let peer, let uid = peer.organizations.compactMap({ $0.removingPrefix("host:") }).first,
-      try !HostHistory(in: directory).removed.contains(String(uid))
+      try !HostMembershipHistory(in: directory).removed.contains(String(uid))
     else { return false }
     let isKnown = try plan.otherHosts(in: directory).contains { $0.uid == uid }
     return isKnown || peer.notAfter.map { Machine.wallTime() < $0 } == true

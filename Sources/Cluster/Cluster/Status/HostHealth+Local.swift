@@ -9,7 +9,7 @@ import NetworkModel
 import NodeAgent
 
 extension ClusterPlan {
-  var hostName: String { membership?.host.name ?? BackupRecord.singleHost }
+  var hostName: String { membership?.host.name ?? HostBackupStatus.singleHost }
 }
 
 /// Observes the health of the local host.
@@ -18,7 +18,7 @@ extension HostHealth {
   private static let crashLoop: (restarts: Int64, seconds: Int64) = (5, 10)
 
   /// Observes this host. It first waits briefly for a planned restart, which is not a fault.
-  static func observe(
+  static func readStatusAndHealth(
     _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> (status: ClusterStatus, health: HostHealth) {
     func read() async throws -> ClusterStatus {
@@ -46,7 +46,7 @@ extension HostHealth {
     reachesStore = status.reachesStore
     registration = status.hostAgent?.registration ?? .registered
     if let host = plan.membership?.host,
-      (try? HostHistory(in: directory))?.removed.contains(host.uid) == true
+      (try? HostMembershipHistory(in: directory))?.removed.contains(host.uid) == true
     {
       registration = .removed
     }
@@ -61,7 +61,7 @@ extension HostHealth {
       ($0.name, try processes.process($0.name))
     }
     for case (let name, let process?) in [(Self.supervisorName, status.supervisor)] + reporters {
-      problems += ProcessProblems.read(pid: process.pid).map { ComponentProblem($0, of: name) }
+      problems += ProcessProblemsFile.read(pid: process.pid).map { ComponentProblem($0, of: name) }
     }
     (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
     nodes = status.nodes.compactMap(\.health)
@@ -75,7 +75,7 @@ extension HostHealth {
       // Each of these directories contains `cluster.json` or `lock`.
       disk.failure =
         ["cluster.json", "lock"].compactMap {
-          Files.writeFailure(ofExisting: "\(path)/\($0)")?.description.lowercased()
+          Files.openForWritingError(ofExisting: "\(path)/\($0)")?.description.lowercased()
         }.first
       disks.append(disk)
     }

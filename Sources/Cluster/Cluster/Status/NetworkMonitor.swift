@@ -41,27 +41,27 @@ final class NetworkMonitor {
   func start() {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {
-      reloadSitesIfOutdated()
+      reloadNamespacesIfOutdated()
       for site in sites.values { createPods(of: site) }
     }
-    scheduleRound(after: .seconds(10))
+    scheduleTestRound(after: .seconds(10))
   }
 
   /// Causes the plan and the hosts to be read again before the next round.
-  func invalidate() { isOutdated = true }
+  func markConfigurationStale() { isOutdated = true }
 
-  private func scheduleRound(after delay: Duration) {
+  private func scheduleTestRound(after delay: Duration) {
     timer = loop.schedule(after: delay) { [weak self] in
       guard let self else { return }
-      reloadSitesIfOutdated()
-      testSites(sites.keys.sorted()[...])
+      reloadNamespacesIfOutdated()
+      testNetworkNamespaces(sites.keys.sorted()[...])
     }
   }
 
-  private func reloadSitesIfOutdated() {
+  private func reloadNamespacesIfOutdated() {
     guard exchange(&isOutdated, with: false) else { return }
     do {
-      let rounds = try NetworkTestRound.all(of: .existing(in: directory), in: directory)
+      let rounds = try NetworkTestRound.makeRounds(of: .readExisting(in: directory), in: directory)
       sites = sites.filter { name, site in
         rounds.contains { $0.node == name && $0.agentCommand == site.round.agentCommand }
       }
@@ -77,28 +77,28 @@ final class NetworkMonitor {
   }
 
   /// Tests the network namespaces one at a time, and then publishes the problems.
-  private func testSites(_ names: ArraySlice<String>) {
+  private func testNetworkNamespaces(_ names: ArraySlice<String>) {
     guard let site = names.first.flatMap({ sites[$0] }), let worker else {
       let problems = sites.sorted { $0.key < $1.key }.flatMap {
         $1.checks.problems(at: loop.now, peerFix: $1.round.peerFix)
       }
-      ProcessProblems.set(problems, of: "network")
-      return scheduleRound(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
+      ProcessProblemsFile.set(problems, of: "network")
+      return scheduleTestRound(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
     }
     let round = site.round
     if (try? round.withNodeNamespace { site.pods?.isIntact }) != true { createPods(of: site) }
     guard let pods = site.pods else {
       site.checks.record([.podToPod: lastError ?? "cannot create a test pod"], at: loop.now)
-      return testSites(names.dropFirst())
+      return testNetworkNamespaces(names.dropFirst())
     }
     let peers = site.checks.peersToTest(among: Array(round.peers.keys))
-    loop.offload(to: worker) {
+    loop.runInBackground(to: worker) {
       try? round.withNodeNamespace { round.run(from: pods, peers: peers) }
     } completion: { [weak self] (outcome: NetworkTestRound.Outcome?) in
       guard let self else { return }
       site.checks.record(outcome?.results ?? [:], at: loop.now)
       site.ingressPorts = outcome?.ingressPorts ?? []
-      testSites(names.dropFirst())
+      testNetworkNamespaces(names.dropFirst())
     }
   }
 

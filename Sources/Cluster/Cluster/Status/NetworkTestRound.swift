@@ -32,7 +32,8 @@ struct NetworkTestRound: Sendable {
   }
 
   /// Returns one round for each network namespace of this host, and none with CNI plugins.
-  static func all(of plan: ClusterPlan, in directory: ClusterDirectory) throws -> [NetworkTestRound]
+  static func makeRounds(of plan: ClusterPlan, in directory: ClusterDirectory) throws
+    -> [NetworkTestRound]
   {
     guard let network = plan.activeNetwork(in: directory), !plan.nodeSettings.usesCNIPlugins
     else { return [] }

@@ -13,7 +13,7 @@ struct ClusterCommandLines {
   private let network: ClusterNetwork?
   private let executable: String
 
-  private typealias Site = ClusterNetwork.NamespaceSite
+  private typealias Site = ClusterNetwork.NodeNetworkNamespace
 
   /// The program that starts a process in a node's network namespace. It is part of the command
   /// line, so that supervisors of any version, and users who copy the line, use the right
@@ -31,29 +31,31 @@ struct ClusterCommandLines {
 
   /// All processes, in start order.
   var table: ProcessTable {
-    var rows = plan.members.map { processRow($0.name, ["store", "serve"] + storeFlags($0)) }
+    var rows = plan.members.map { processTableRow($0.name, ["store", "serve"] + storeFlags($0)) }
     let controlPlane =
-      plan.apiServers.map { processRow($0.name, ["apiserver"] + serverFlags($0)) }
-      + plan.components.map { processRow($0.name, [$0.role.rawValue] + componentFlags($0)) }
+      plan.apiServers.map { processTableRow($0.name, ["apiserver"] + serverFlags($0)) }
+      + plan.components.map { processTableRow($0.name, [$0.role.rawValue] + componentFlags($0)) }
     rows += controlPlane.map {
       .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
     }
     if plan.membership != nil {
-      rows.append(processRow(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
+      rows.append(
+        processTableRow(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
     }
     if let network {
       for site in network.sites {
-        rows.append(processRow(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
-        rows.append(processRow(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
+        rows.append(processTableRow(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
+        rows.append(processTableRow(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
       }
     }
     for (index, node) in plan.nodes.enumerated() {
-      let site = network?.site(of: node)
+      let site = network?.networkNamespace(of: node)
       // The user's flags come last, so that they take precedence.
       let commonFlags =
         ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
-      rows.append(processRow(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
+      rows.append(
+        processTableRow(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
     }
     rows += AddOnProcesses(plan: plan, directory: directory).desired.map {
       .init(name: $0.name, arguments: [executable] + $0.arguments, isAddOn: true)
@@ -61,12 +63,13 @@ struct ClusterCommandLines {
     return ProcessTable(rows: rows, program: executable)
   }
 
-  private func processRow(_ name: String, _ arguments: [String], at site: Site? = nil)
+  private func processTableRow(_ name: String, _ arguments: [String], at site: Site? = nil)
     -> ProcessTable.Row
   {
     let namespacePrefix =
       site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
-    let command = [executable] + UnprivilegedStart.addingFlag(to: arguments, in: directory)
+    let command =
+      [executable] + UnprivilegedStart.addingUnprivilegedFlag(to: arguments, in: directory)
     return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
   }
 
@@ -89,7 +92,7 @@ struct ClusterCommandLines {
     site?.namespace == nil ? .loopback : routableHost
   }
 
-  private func apiServerList(at host: IPv4Address) -> String {
+  private func commaSeparatedAPIEndpoints(at host: IPv4Address) -> String {
     plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
   }
 
@@ -97,7 +100,7 @@ struct ClusterCommandLines {
   /// failed host. Every controller manager must list the same servers in the same order.
   private var apiServersForPods: String {
     if let address = plan.membership?.apiAddress { return "\(address):\(HostMembership.apiPort)" }
-    guard plan.membership != nil else { return apiServerList(at: routableHost) }
+    guard plan.membership != nil else { return commaSeparatedAPIEndpoints(at: routableHost) }
     return plan.apiEndpoints(from: routableHost).sorted().map(\.description).joined(separator: ",")
   }
 
@@ -229,7 +232,7 @@ struct ClusterCommandLines {
     let directoryFlags = ["--history-dir", "\(directory.history)/\(server.name)"]
     guard plan.membership != nil || plan.apiServers.count > 1 else { return directoryFlags }
     // The list includes this server, so that the flags stay the same when hosts join.
-    return directoryFlags + ["--history-peers", apiServerList(at: .loopback)]
+    return directoryFlags + ["--history-peers", commaSeparatedAPIEndpoints(at: .loopback)]
       + apiCredentialFlags(of: "api/kubernetes-admin")
   }
 
@@ -260,7 +263,7 @@ struct ClusterCommandLines {
   }
 
   private func apiAccessFlags(as leaf: String) -> [String] {
-    ["--master", apiServerList(at: .loopback)] + apiCredentialFlags(of: leaf)
+    ["--master", commaSeparatedAPIEndpoints(at: .loopback)] + apiCredentialFlags(of: leaf)
   }
 
   private func apiCredentialFlags(of leaf: String) -> [String] {
@@ -291,7 +294,8 @@ struct ClusterCommandLines {
       (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
       "--tls-cert-file", directory.certificateFile("agents/\(node)"), "--tls-private-key-file",
       directory.privateKeyFile("agents/\(node)"), "--client-ca-file", caBundlePath(.agents),
-      "--api-servers", apiServerList(at: reachableHostAddress(seenFrom: site)), "--api-cacert",
+      "--api-servers", commaSeparatedAPIEndpoints(at: reachableHostAddress(seenFrom: site)),
+      "--api-cacert",
       caBundlePath(.api), "--api-cert", directory.certificateFile("api/\(node)"), "--api-key",
       directory.privateKeyFile("api/\(node)"), "--image-dir", directory.images, "--registries",
       directory.registriesFile,

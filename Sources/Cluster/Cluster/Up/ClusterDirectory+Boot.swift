@@ -8,7 +8,7 @@ extension ClusterDirectory {
   /// directory, so that it survives a reset and the loss of that directory's disk.
   private var usedMarker: String { path + ".used" }
 
-  func setUsedMarker(_ isUsed: Bool) {
+  func setClusterCreatedMarker(_ isUsed: Bool) {
     let text = "This file keeps the keelson service from creating a new cluster in \(path).\n"
     // Ignore errors, because a non-root user may not be able to write to the parent directory.
     try? isUsed ? Files.update(usedMarker, to: Bytes(text)) : Files.removeTree(usedMarker)

@@ -205,7 +205,10 @@ struct ClusterOptions {
       throw InvalidFlagError(
         "--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
     }
-    _ = try (agent.backoff(), agent.networkSettings(), agent.eviction(), agent.leaseSeconds())
+    _ = try (
+      agent.restartBackoff(), agent.networkSettings(), agent.evictionSettings(),
+      agent.leaseSeconds()
+    )
     _ = try agent.credentialProviders()
     _ = try agent.values.isOn("host-processes")
     _ = try (agent.podLogsDirectory(), agent.logRotation())

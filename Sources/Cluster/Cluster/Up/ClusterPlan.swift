@@ -83,7 +83,7 @@ public struct ClusterPlan: Hashable, Sendable {
     static let jsonDefaults = Member(name: "", clientPort: 0, peerPort: 0)
     static let jsonMembers: Members = [
       .required("name", \.name), .required("clientPort", \.clientPort),
-      .required("peerPort", \.peerPort), .omittable("nodePort", \.nodePort),
+      .required("peerPort", \.peerPort), .omittedIfNullOrFalse("nodePort", \.nodePort),
     ]
   }
 
@@ -250,7 +250,7 @@ public struct ClusterPlan: Hashable, Sendable {
     return plan
   }
 
-  public static func existing(in directory: ClusterDirectory) throws -> ClusterPlan {
+  public static func readExisting(in directory: ClusterDirectory) throws -> ClusterPlan {
     guard let plan = try read(directory) else {
       throw CommandError(
         "no cluster in \(directory.path)",

@@ -41,7 +41,7 @@ struct ClusterProcesses {
 
   /// Returns the old process that is handing its sockets over to the named one, if it is still
   /// running.
-  func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
+  func processBeingReplaced(of name: String) throws(Errno) -> ProcessStatus? {
     try statusIfAlive(ProcessIdentity.readPIDFile(directory.predecessorPIDFile(of: name)))
   }
 

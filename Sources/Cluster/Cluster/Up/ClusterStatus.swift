@@ -120,7 +120,7 @@ struct ClusterStatus {
         Node(
           name: node, process: try processes.process(node),
           health: entries.map { NodeHealth(node, entries: $0) },
-          address: network?.site(of: node)?.address,
+          address: network?.networkNamespace(of: node)?.address,
           podRange: usesContainers ? plan.podRanges(ofNode: index).commaList : nil,
           port: kubeletPort(entries ?? [], keys), pods: pods(entries ?? [], keys),
           supervisors: try processes.podSupervisors(of: node)))
@@ -174,7 +174,8 @@ struct ClusterStatus {
       }
       var status = APIServer(plan: server, process: process, state: state)
       if state == .ready {
-        (status.unreadableKeys, status.isHistoryFailing) = try await probe.faults(of: server)
+        (status.unreadableKeys, status.isHistoryFailing) = try await probe.readFaultMetrics(
+          of: server)
       }
       return status
     } catch {

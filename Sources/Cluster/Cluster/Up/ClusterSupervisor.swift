@@ -107,9 +107,9 @@ final class ClusterSupervisor {
       Signal.pipe.ignore()
       let watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
         if changes.contains(where: { $0.directory == nil || $0.name == "processes.json" }) {
-          self?.reloadTable()
+          self?.reloadProcessTable()
         }
-        self?.startSuccessors()
+        self?.startReplacementProcesses()
         if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) {
           self?.restoreKeyOwnership()
         }
@@ -118,7 +118,7 @@ final class ClusterSupervisor {
         }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
           self?.firewall.checkAllTables()
-          self?.network.invalidate()
+          self?.network.markConfigurationStale()
           self?.updatePodRoutes()
         }
       }
@@ -129,14 +129,14 @@ final class ClusterSupervisor {
       throw .system("watch \(directory.run)", error)
     }
     host.setEffectHandler { [weak self] in self?.perform($0) }
-    status.listenAndKillTimedOut()
-    try readTable()
+    status.listenAndKillTimedOutChildren()
+    try readProcessTable()
     updatePodRoutes()
     network.start()
     let timers = [
       loop.scheduleRepeating(every: Self.repairInterval) { [self] in
         restoreKeyOwnership()
-        status.listenAndKillTimedOut()
+        status.listenAndKillTimedOutChildren()
       },
       loop.scheduleRepeating(every: Self.repairInterval, repairNetwork),
       loop.scheduleRepeating(every: Self.repairInterval, rotateLogs),
@@ -211,7 +211,7 @@ final class ClusterSupervisor {
   }
 
   private func execNewProgram() {
-    reloadTable()
+    reloadProcessTable()
     guard let program else { return }
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
@@ -223,9 +223,9 @@ final class ClusterSupervisor {
       ["error": error])
   }
 
-  private func reloadTable() {
+  private func reloadProcessTable() {
     do throws(Failure) {
-      try readTable()
+      try readProcessTable()
     } catch {
       logger.error(
         "failed to reload the list of cluster components; new components will not be started",
@@ -235,7 +235,7 @@ final class ClusterSupervisor {
 
   /// Loads the process table and supervises its new rows. Removing a row does not stop its process,
   /// but a removed add-on is no longer restarted.
-  private func readTable() throws(Failure) {
+  private func readProcessTable() throws(Failure) {
     let bytes: Bytes
     do throws(Errno) { bytes = try Files.read(directory.processesFile) } catch {
       throw .system(directory.processesFile, error)
@@ -293,7 +293,7 @@ final class ClusterSupervisor {
 
   /// Starts the requested replacement processes. A command requests one by renaming a process's PID
   /// file to its `predecessorPIDFile` path.
-  private func startSuccessors() {
+  private func startReplacementProcesses() {
     for name in processes.keys
     where Files.exists(directory.predecessorPIDFile(of: name))
       && !Files.exists(directory.pidFile(of: name))

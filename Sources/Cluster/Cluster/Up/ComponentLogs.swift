@@ -60,7 +60,7 @@ struct ComponentLogs {
   }
 
   private func writers(of name: String) throws(Errno) -> [ProcessStatus] {
-    [try processes.process(name), try processes.predecessor(of: name)].compactMap(\.self)
+    [try processes.process(name), try processes.processBeingReplaced(of: name)].compactMap(\.self)
   }
 
   /// Stops the processes. Returns whether all their threads stopped in time.

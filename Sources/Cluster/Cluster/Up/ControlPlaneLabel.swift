@@ -28,7 +28,7 @@ struct ControlPlaneLabel {
       guard node.meta.labels[Self.key] == nil else { return true }
       var labeled = node.json
       labeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = "" } }
-      return try await access.commit(Step([.update(from: node, to: labeled)]), in: view)
+      return try await access.commit(WriteStep([.update(from: node, to: labeled)]), in: view)
         ? true : nil
     }
   }
@@ -36,7 +36,7 @@ struct ControlPlaneLabel {
   /// Adds the label whenever this host's Node is registered again. Returns nil immediately if the
   /// Node needs no label, and zero when the store's members have changed.
   func ensureLabel(in directory: ClusterDirectory) async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
       return nil
     }
@@ -51,7 +51,7 @@ struct ControlPlaneLabel {
         if isNew { try await add(toNode: name, store.objects) }
         guard let batch = try await batches.next(isolation: #isolation) else { return }
         isNew = batch.events.contains { $0.kv?.version == 1 }
-      } while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints
+      } while try ClusterPlan.readExisting(in: directory).endpoints == plan.endpoints
     }
     return .zero
   }
@@ -63,7 +63,9 @@ struct ControlPlaneLabel {
       guard let node = view[key], node.meta.labels[Self.key] != nil else { return }
       var unlabeled = node.json
       unlabeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = nil } }
-      if try await access.commit(Step([.update(from: node, to: unlabeled)]), in: view) { return }
+      if try await access.commit(WriteStep([.update(from: node, to: unlabeled)]), in: view) {
+        return
+      }
     }
   }
 

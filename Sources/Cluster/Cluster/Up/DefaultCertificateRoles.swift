@@ -29,7 +29,7 @@ enum DefaultCertificateRoles {
   private static let controllerManager = role(
     "controller-manager",
     ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefixPermission($0, .readWrite) }
-      + electionPermissions(ReconcilerTable.controllerManagerReconcilers()))
+      + electionPermissions(BuiltInReconcilers.controllerManagerReconcilers()))
 
   /// The scheduler binds and preempts pods, chooses their volumes and devices, and updates their
   /// disruption budgets. All other access is read-only. Additional schedulers use elections whose
@@ -51,7 +51,7 @@ enum DefaultCertificateRoles {
       }
       + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
         prefixPermission("\($0.prefix)", .read)
-      } + electionPermissions(ReconcilerTable.schedulerReconcilers()))
+      } + electionPermissions(BuiltInReconcilers.schedulerReconcilers()))
 
   /// The API server accesses all API objects (RBAC restricts each user), Service IP allocations and
   /// the elections. Its dashboard stores sessions and reads the nodes' keys for `keelson why`. Its

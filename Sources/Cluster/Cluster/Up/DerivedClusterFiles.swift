@@ -12,7 +12,7 @@ struct DerivedClusterFiles {
   /// server list. `program` is the executable that the processes run; nil means this executable.
   @discardableResult func writeAll(program: String? = nil) throws -> ProcessTable {
     try directory.withFilesLocked {
-      let plan = try ClusterPlan.existing(in: directory)
+      let plan = try ClusterPlan.readExisting(in: directory)
       // The initial roles of a new store. An existing store's roles are updated once it runs.
       if !Files.exists(directory.rolesFile) {
         try Files.update(directory.rolesFile, to: DefaultCertificateRoles.document)

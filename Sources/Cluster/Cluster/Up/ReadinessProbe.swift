@@ -65,7 +65,7 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Reads from an API server's metrics the faults that do not affect its readiness.
-  func faults(of server: ClusterAPIServer) async throws -> (
+  func readFaultMetrics(of server: ClusterAPIServer) async throws -> (
     unreadableKeys: Int, isHistoryFailing: Bool
   ) {
     let lines = try await get(URL(server.url + "/metrics")).body.text.split(byte: "\n")
@@ -95,7 +95,7 @@ struct ReadinessProbe: Sendable {
 
   /// Whether a request times out. A refused connection does not count, because a sidecar may be
   /// starting, or its user may have chosen another port.
-  func doesTimeOut(at origin: String) async -> Bool {
+  func readinessRequestTimesOut(at origin: String) async -> Bool {
     do {
       _ = try await get(URL(origin + "/readyz"))
       return false

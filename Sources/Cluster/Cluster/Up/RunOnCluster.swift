@@ -12,7 +12,7 @@ public func runOnCluster(
   runCommand(flags, arguments, environment: environmentVariables()) { values in
     runOnEventLoop { loop in
       let directory = try ClusterDirectory(clusterPath(values))
-      return try await body(values, try ClusterPlan.existing(in: directory), directory, loop)
+      return try await body(values, try ClusterPlan.readExisting(in: directory), directory, loop)
     }
   }
 }

@@ -26,7 +26,7 @@ struct StoreAccess {
     _ body: (HostStore) async throws -> Value
   ) async throws -> Value {
     let store = HostStore(try client(endpoints, timeout: timeout))
-    return try await store.closingAfter { try await body(store) }
+    return try await store.runAndClose { try await body(store) }
   }
 }
 

@@ -15,7 +15,7 @@ extension Command {
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
-    let start = ClusterStart(
+    let start = ClusterStarter(
       directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps)
     let plan: ClusterPlan
     if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
@@ -61,7 +61,7 @@ extension Command {
             : "to stop the whole cluster, run 'keelson down'; "
               + "to start only the store afterward, run 'keelson store up'")
     }
-    let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
+    let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
     try stop.run()
     if purges { try stop.purge(namedAs: clusterPath(values)) }
     return 0
@@ -69,7 +69,7 @@ extension Command {
 }
 
 /// Waits for the members of a cluster that `keelson up` started, and changes nothing.
-private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) async throws {
+private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStarter) async throws {
   let options = start.options
   let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
   guard hasSameMembers, options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
@@ -88,7 +88,7 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
 private func storeCommandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws
   -> String
 {
-  let program = try programCommand(for: directory)
+  let program = try keelsonCommandPrefix(for: directory)
   return """
 
     Try:

@@ -45,10 +45,10 @@ extension Command {
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
     if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
-    var start = ClusterStart(
+    var start = ClusterStarter(
       directory: directory, loop: loop, options: try ClusterOptions(values), steps: steps,
       waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
-      discardedLogPosition: values.givenText("discard-log-from"),
+      discardedLogPosition: values.nonEmptyText("discard-log-from"),
       restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
       change: try HostChangeOptions(values))
     let userKubeconfig =
@@ -110,7 +110,7 @@ extension Command {
       "purge", .boolean,
       help: "also delete the cluster directory, including the store's data, keys and volumes")
     flags.declare(
-      "grace-period", .duration, default: GracefulStop.gracePeriodDefault,
+      "grace-period", .duration, default: GracefulPodShutdown.gracePeriodDefault,
       help: "maximum termination grace period for pods; with 0s or --purge, they get no preStop "
         + "hook and at most 10s")
     return flags
@@ -123,15 +123,15 @@ extension Command {
     guard values.duration("grace-period") >= .zero else {
       throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
     }
-    let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
+    let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
     if !values.boolean("purge") {
-      try await GracefulStop(plan: plan, directory: directory, loop: loop)
+      try await GracefulPodShutdown(plan: plan, directory: directory, loop: loop)
         .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
     }
     try stop.run()
     guard values.boolean("purge") else { return 0 }
     try stop.purge(namedAs: clusterPath(values))
-    directory.setUsedMarker(false)
+    directory.setClusterCreatedMarker(false)
     return 0
   }
 }
@@ -153,7 +153,7 @@ func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues
       advice: "run 'keelson up' to restart it; see \(directory.logFile(of: "supervise"))")
   }
   guard values.isGiven("pid-file") else { return 0 }
-  ServiceCgroup.adoptProcesses(clusterOf: pid)
+  SystemdUnitCgroup.adoptProcesses(clusterOf: pid)
   let path = values.text("pid-file")
   try CommandError.withContext("the cluster is running, but --pid-file \(path) cannot be written") {
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
@@ -163,7 +163,7 @@ func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues
 
 /// Returns example commands that work on this host.
 private func commandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
-  let program = try programCommand(for: directory)
+  let program = try keelsonCommandPrefix(for: directory)
   let workload =
     switch plan.nodeSettings.runtime {
     case .containers: "--image=nginx"
@@ -191,7 +191,7 @@ private func commandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory)
 }
 
 /// Returns the shell words that run this program on the cluster in `directory`.
-func programCommand(for directory: ClusterDirectory) throws(Errno) -> String {
+func keelsonCommandPrefix(for directory: ClusterDirectory) throws(Errno) -> String {
   let isDefault = try directory == ClusterDirectory(ClusterDirectory.defaultPath)
   return try (isDefault ? "" : "KEELSON_DIR=\(directory.path.shellWord) ")
     + executableName().shellWord

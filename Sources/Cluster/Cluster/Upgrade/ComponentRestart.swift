@@ -10,7 +10,7 @@ import Linux
 struct ComponentRestart {
   let plan: ClusterPlan
   /// The `keelson up` that requested the restart, and that holds `up.lock`.
-  let start: ClusterStart
+  let start: ClusterStarter
 
   func run() async throws {
     guard let currentProcess = try ProcessStatus.read(pid: Machine.processID) else {

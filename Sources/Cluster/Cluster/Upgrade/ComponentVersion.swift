@@ -23,7 +23,7 @@ public struct ComponentVersion {
       try [("supervise", processes.supervisor())]
       + rows.map { ($0.name, try processes.process($0.name)) }
     return try named.compactMap { name, process in
-      guard let running = try RunningCommand(process) else { return nil }
+      guard let running = try ProcessCommandLine(process) else { return nil }
       let build = KeelsonExecutable(running.program).build
       return ComponentVersion(name: name, version: build.version, commit: build.commit)
     }

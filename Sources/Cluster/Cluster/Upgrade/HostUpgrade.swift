@@ -25,7 +25,7 @@ struct HostUpgrade {
   /// in the process table.
   struct OutdatedProcess {
     let name: String
-    let running: RunningCommand
+    let running: ProcessCommandLine
     /// Nil for the supervisor.
     let row: ProcessTable.Row?
     let runsOtherProgram: Bool
@@ -38,7 +38,7 @@ struct HostUpgrade {
 
   /// Returns the processes that must be replaced to run this executable, in upgrade order.
   func outdatedProcesses() throws -> [OutdatedProcess] {
-    let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
+    let supervisor = try ProcessCommandLine(try ClusterProcesses(directory: directory).supervisor())
     let outdatedSupervisor = try supervisor.flatMap { running -> OutdatedProcess? in
       let runsOtherProgram = try !running.isRunningExecutable(try Machine.executablePath())
       guard runsOtherProgram || isTooOld(running) else { return nil }
@@ -51,7 +51,7 @@ struct HostUpgrade {
 
   private func outdatedProcess(_ row: ProcessTable.Row) throws -> OutdatedProcess? {
     let process = try ClusterProcesses(directory: directory).process(row.name)
-    guard let running = try RunningCommand(process) else { return nil }
+    guard let running = try ProcessCommandLine(process) else { return nil }
     let runsOtherProgram = try !running.isRunningExecutable(row.command[0])
     let usesOtherMembers = plan.isAPIServer(row) && !running.hasSameServers(of: row)
     guard
@@ -86,7 +86,7 @@ struct HostUpgrade {
     return observed
   }
 
-  private func isTooOld(_ running: RunningCommand) -> Bool {
+  private func isTooOld(_ running: ProcessCommandLine) -> Bool {
     running.process.startTicks < earliestStartTicks
   }
 
@@ -122,7 +122,7 @@ struct HostUpgrade {
   func requireAllMembersServing() async throws {
     for endpoint in plan.endpoints where !isForced {
       let store = HostStore(try access.client([endpoint]))
-      do { _ = try await store.closingAfter { try await store.records() } } catch {
+      do { _ = try await store.runAndClose { try await store.records() } } catch {
         throw CommandError(
           "the store member at \(endpoint) is not serving requests (\(error)); "
             + "the store could lose quorum if another member restarts",
@@ -164,7 +164,8 @@ struct HostUpgrade {
         {
           steps.printStep("previous version", "saved in \(directory.previous)")
         }
-      case .renewCertificates: try await makeClusterStart().prepareCertificates(plan, isNew: false)
+      case .renewCertificates:
+        try await makeClusterStarter().prepareCertificates(plan, isNew: false)
       case .writeTable:
         if let previousTable {
           try directory.withFilesLocked { try files.write(previousTable, of: plan) }
@@ -176,7 +177,7 @@ struct HostUpgrade {
           try await replace(supervisor: change.running.process)
         }
       case .moveAPIServers(let member):
-        if let table { try await moveAPIServers(awayFrom: member, table) }
+        if let table { try await redirectAPIServers(awayFrom: member, table) }
       case .replace(let name):
         if let row = table?[name] { try await replace(row) }
       case .updateRoles:
@@ -191,8 +192,8 @@ struct HostUpgrade {
     }
   }
 
-  private func makeClusterStart() throws -> ClusterStart {
-    ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
+  private func makeClusterStarter() throws -> ClusterStarter {
+    ClusterStarter(directory: directory, loop: loop, options: try .empty(), steps: steps)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once the store's user
@@ -236,7 +237,7 @@ struct HostUpgrade {
   }
 
   /// Replaces the API servers with processes that use every member except the named one.
-  private func moveAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
+  private func redirectAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
     let excluded = plan.members.first { $0.name == name }?.clientURL
     var table = table
     for (index, row) in table.rows.enumerated() where plan.isAPIServer(row) {
@@ -263,7 +264,7 @@ struct HostUpgrade {
         "timed out waiting for the cluster supervisor to restart with the new binary",
         advice: "see \(directory.logFile(of: "supervise"))")
     } _: { () -> Bool? in
-      guard let running = try RunningCommand(old) else {
+      guard let running = try ProcessCommandLine(old) else {
         return try processes.isSupervised() ? nil : false
       }
       return try running.isRunningExecutable(try Machine.executablePath())
@@ -272,7 +273,7 @@ struct HostUpgrade {
     if isInPlace {
       steps.printStep("supervisor", "restarted with the installed binary")
     } else {
-      try await makeClusterStart().startSupervisor(plan)
+      try await makeClusterStarter().startSupervisor(plan)
     }
   }
 }

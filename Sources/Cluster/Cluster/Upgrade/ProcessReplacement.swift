@@ -59,7 +59,8 @@ struct ProcessReplacement {
     var replaced: [String] = []
     // A static pod restarts when its manifest changes.
     for row in table.rows where !row.isPod {
-      let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
+      let running = try ProcessCommandLine(
+        try ClusterProcesses(directory: directory).process(row.name))
       guard let running, !running.hasSameServers(of: row) else { continue }
       _ = try await replace(running.process, by: row)
       replaced.append(row.name)
@@ -72,7 +73,7 @@ struct ProcessReplacement {
   func replace(_ old: ProcessStatus, by row: ProcessTable.Row) async throws -> String {
     let processes = try ClusterProcesses(directory: directory)
     var method = "restarted"
-    if let blocker = handoverBlocker(from: old, to: row) {
+    if let blocker = handoverUnsupportedReason(from: old, to: row) {
       try processes.requestRestart(old, named: row.name)
       if try await !waitForExit(old, within: Self.grace) { try processes.signal(old, .kill) }
       if !blocker.isEmpty { method += ", because \(blocker)" }
@@ -95,7 +96,9 @@ struct ProcessReplacement {
 
   /// Returns why the sockets cannot be handed over, or nil if they can. The reason is empty for a
   /// process that never hands them over.
-  private func handoverBlocker(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
+  private func handoverUnsupportedReason(from old: ProcessStatus, to row: ProcessTable.Row)
+    -> String?
+  {
     guard plan.isAPIServer(row) || row.command[1] == "dns" else { return "" }
     guard KeelsonExecutable(row.command[0]).supportsTakeover(row.command[1]) else {
       return "that version cannot take over the listening sockets"

@@ -59,14 +59,14 @@ struct BackupEncryption {
   }
 
   mutating func seal(_ chunk: Bytes) -> Bytes {
-    cipher.seal(chunk, context: nextContext())
+    cipher.seal(chunk, context: nextAssociatedData())
   }
 
   mutating func open(_ message: Bytes) -> Bytes? {
-    cipher.open(message, context: nextContext())
+    cipher.open(message, context: nextAssociatedData())
   }
 
-  private mutating func nextContext() -> Bytes {
+  private mutating func nextAssociatedData() -> Bytes {
     var buffer = ByteBuffer()
     buffer.write(header)
     buffer.write(littleEndian: index)

@@ -44,7 +44,10 @@ public struct CARotationState: Hashable, Sendable {
       let trustedByAllAt = successor.start.milliseconds + validity.leafValidity.milliseconds
       // Promote no later than 11/12 of the signer's lifetime. A cluster that was powered off may
       // have introduced the successor too late to wait a full leaf validity period.
-      next = (.promote, min(WallTime(milliseconds: trustedByAllAt), signer.time(atTwelfths: 11)))
+      next = (
+        .promote,
+        min(WallTime(milliseconds: trustedByAllAt), signer.timeIntoLifetime(atTwelfths: 11))
+      )
     }
     for (index, predecessor) in predecessors.enumerated() where predecessor.end < next.due {
       next = (.retire(index), predecessor.end)

@@ -12,7 +12,7 @@ public struct CertificateLifetime: Hashable, Sendable {
 
   /// The renewal time, at two thirds of the lifetime. The last third leaves time to fix a failing
   /// renewal.
-  public var renewalTime: WallTime { time(atTwelfths: 8) }
+  public var renewalTime: WallTime { timeIntoLifetime(atTwelfths: 8) }
 
   /// Returns whether a leaf certificate with this lifetime must be renewed.
   ///
@@ -34,12 +34,12 @@ public struct CertificateLifetime: Hashable, Sendable {
   }
 
   /// Returns whether the renewal is long overdue, which indicates that it is failing.
-  public func isRenewalOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
+  public func isRenewalOverdue(at now: WallTime) -> Bool { now >= timeIntoLifetime(atTwelfths: 10) }
 
   /// The clock may be set back by this much without any effect.
   private static let clockTolerance = Duration.seconds(60)
 
-  func time(atTwelfths twelfths: Int64) -> WallTime {
+  func timeIntoLifetime(atTwelfths twelfths: Int64) -> WallTime {
     let length = max(0, end.milliseconds - start.milliseconds)
     return WallTime(milliseconds: end.milliseconds - length * (12 - twelfths) / 12)
   }

@@ -92,7 +92,7 @@ public struct IPTablesListing: Sendable {
       declarations.append(":\(name) - [0:0]")
     }
     for hook in FirewallChain.hooks {
-      changes += jumpChanges(in: hook, to: used.filter { $0.hook == hook })
+      changes += jumpRuleCommands(in: hook, to: used.filter { $0.hook == hook })
     }
     let lines = declarations + changes + deletions
     if !lines.isEmpty {
@@ -107,7 +107,7 @@ public struct IPTablesListing: Sendable {
 
   /// Places each jump as late as possible, so that the administrator's own rules, such as those in
   /// DOCKER-USER or from `ufw deny`, take precedence.
-  private func jumpChanges(in hook: String, to used: [FirewallChain]) -> [String] {
+  private func jumpRuleCommands(in hook: String, to used: [FirewallChain]) -> [String] {
     let existing = chains[hook] ?? []
     var desired = existing.filter { $0.jump == nil }
     for chain in used {

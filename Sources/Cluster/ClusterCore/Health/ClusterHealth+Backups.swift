@@ -3,12 +3,12 @@ import Base
 /// The health checks of backups and restores.
 extension ClusterHealth {
   /// The backup status of each current host whose scheduled backups are on.
-  var scheduledBackups: [BackupRecord] {
+  var scheduledBackups: [HostBackupStatus] {
     let names = Set(snapshot.hosts.map(\.name))
     return (snapshot.backups ?? []).filter { $0.interval != nil && names.contains($0.host) }
   }
 
-  var lastBackup: (host: String, success: BackupRecord.Success)? {
+  var lastBackup: (host: String, success: HostBackupStatus.Success)? {
     (snapshot.backups ?? []).compactMap { record in record.lastSuccess.map { (record.host, $0) } }
       .max { $0.1.time < $1.1.time }
   }

@@ -36,7 +36,7 @@ public struct ClusterHealth: Sendable {
     // With an even number of hosts, use the middle value that is closer to the local clock.
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
     medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
-    let hostFindings = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
+    let hostFindings = snapshot.hosts.flatMap { HostHealthCheck(host: $0, cluster: self).findings }
     let sidecarFindings = snapshot.failedSidecars.map {
       HealthFinding(
         $0.finding, subject: $0.name, "the sidecar \($0.name) is \($0.state.rawValue)",
@@ -103,7 +103,7 @@ public struct ClusterHealth: Sendable {
         return HealthFinding(
           .memberDown, host: member.host, subject: member.name,
           "store member \(member.name) \(state ?? "does not respond: \(failure)")" + toleranceText,
-          fix: host.map { HostCheck(host: $0, cluster: self).restartAdvice(member.name) }
+          fix: host.map { HostHealthCheck(host: $0, cluster: self).restartAdvice(member.name) }
             ?? "start the member, or remove it with 'keelson store member remove'")
       }
       if member.isDiskStalled {

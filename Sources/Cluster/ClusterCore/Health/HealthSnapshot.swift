@@ -7,7 +7,7 @@ public struct HealthSnapshot: Sendable {
   /// The members that the local host queried.
   public var members: [MemberHealth] = []
   /// The backup status of each host, or nil if it could not be read.
-  public var backups: [BackupRecord]?
+  public var backups: [HostBackupStatus]?
   /// Nil if the cluster has no API virtual IP, or if it was not checked.
   public var apiAddress: APIAddress?
   public var omitsOtherHosts = false

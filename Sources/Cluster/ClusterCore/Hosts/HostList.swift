@@ -42,9 +42,9 @@ public struct HostList: Hashable, Sendable {
   ///
   /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
   /// host is repeating an interrupted join.
-  public func admittedRecord(
+  public func recordForJoiningHost(
     _ joiningHost: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
-    replacing replaced: JoinTokenGrant.ReplacedHost? = nil, hasNode: Bool = false
+    replacing replaced: JoinTokenRecord.ReplacedHost? = nil, hasNode: Bool = false
   ) throws(Rejection) -> Host {
     if let validationError = joiningHost.validationError { throw Rejection(validationError) }
     var host = Host(name: joiningHost.name, address: joiningHost.address, roles: joiningHost.roles)

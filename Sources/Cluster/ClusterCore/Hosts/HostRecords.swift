@@ -73,7 +73,7 @@ public struct HostRecords: Hashable, Sendable {
 
   /// Returns the next transaction that reapplies a removal that was undone by a restore. It is
   /// empty if the store already reflects all removals in the history.
-  public func writes(repeatingRemovalOf history: HostHistory) -> [Write] {
+  public func writes(repeatingRemovalOf history: HostMembershipHistory) -> [Write] {
     if let host = list.hosts.first(where: { history.removed.contains($0.uid) }) {
       // A host that has replaced this one continues to use the Node.
       return Self.writes(
@@ -86,7 +86,7 @@ public struct HostRecords: Hashable, Sendable {
   }
 }
 
-extension HostHistory {
+extension HostMembershipHistory {
   /// Adds the hosts, removals and revocations that the store has.
   public mutating func record(_ records: HostRecords) {
     let list = records.list

@@ -35,12 +35,12 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
 
   public var description: String { "\(id).\(secret).\(pin)" }
 
-  public func matchesPin(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
+  public func matchesPinnedCA(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
 }
 
 /// The store's record of a join token. It has only a hash of the secret, so it cannot be used to
 /// join.
-public struct JoinTokenGrant: Hashable, Sendable {
+public struct JoinTokenRecord: Hashable, Sendable {
   /// The SHA-256 of the secret.
   private let digest: String
   /// The roles that a joining host may request.

@@ -34,7 +34,7 @@ public enum VersionSkew {
 
   /// Returns why a host of that version cannot join a cluster that uses BGP, or nil if it can.
   /// Older versions ignore the BGP settings, so routers would have no route to the host's pods.
-  public static func bgpViolation(version: String) -> String? {
+  public static func bgpUnsupportedReason(version: String) -> String? {
     guard isOlder(version, "0.1.6") else { return nil }
     return "the cluster uses BGP, which version \(version) on this host does not support: "
       + "install version 0.1.6 or later on this host"

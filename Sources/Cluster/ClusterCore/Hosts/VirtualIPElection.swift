@@ -11,7 +11,7 @@ public import Base
 /// recently reached a store quorum.
 public struct VirtualIPElection: Sendable {
   /// The message that the holder sends to all other control plane hosts on each tick.
-  public struct Claim: Hashable, Sendable {
+  public struct HolderAnnouncement: Hashable, Sendable {
     public let holder: IPv4Address
     /// Whether the holder's API server is ready.
     public let isReady: Bool
@@ -58,7 +58,7 @@ public struct VirtualIPElection: Sendable {
 
   /// Handles another host's claim. If both hosts hold the virtual IP, the ready one keeps it, or
   /// else the one with the lower address.
-  public mutating func receive(_ claim: Claim, now: Instant) {
+  public mutating func receive(_ claim: HolderAnnouncement, now: Instant) {
     guard claim.holder != localAddress else { return }
     lastClaim = now
     if claim.isReady { lastReadyClaim = now }
@@ -85,7 +85,9 @@ public struct VirtualIPElection: Sendable {
 
   /// Returns the claim to send, if this host holds the address. Takeover delays increase with the
   /// host's address, so that one host takes over and the others receive its claim in time.
-  public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
+  public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant)
+    -> HolderAnnouncement?
+  {
     self.isReady = isReady
     // If this process was stalled, claims may have arrived that it has not read yet.
     let wasStalled = now - lastTick > Self.claimTimeout
@@ -107,6 +109,6 @@ public struct VirtualIPElection: Sendable {
       if isHolder, isExpired, !wasStalled { (isHolder, lastClaim) = (false, now) }
     }
     if !wasStalled, mayAcquire, isVacant || isHolderUnready { isHolder = true }
-    return isHolder ? Claim(holder: localAddress, isReady: isReady) : nil
+    return isHolder ? HolderAnnouncement(holder: localAddress, isReady: isReady) : nil
   }
 }

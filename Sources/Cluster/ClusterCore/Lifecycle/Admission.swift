@@ -5,7 +5,7 @@ public struct JoinRequest: Hashable, Sendable {
   public var joiningHost: Host
   public var podRange: IPv4Range
   public var apiAddress: IPv4Address?
-  public var replaced: JoinTokenGrant.ReplacedHost?
+  public var replaced: JoinTokenRecord.ReplacedHost?
   /// Whether a Node has the joining host's name.
   public var hasNode = false
 
@@ -16,7 +16,9 @@ public struct JoinRequest: Hashable, Sendable {
   /// Returns the record to store. The uid is derived with `digest`, which hashes a string with the
   /// joining host's secret. Every host can read the uid, but only the joining host can repeat its
   /// join.
-  public func admittedRecord(in list: HostList, history: HostHistory, digest: (String) -> String)
+  public func recordForJoiningHost(
+    in list: HostList, history: HostMembershipHistory, digest: (String) -> String
+  )
     throws(HostList.Rejection) -> Host
   {
     // The uid of a removed host is never used again.
@@ -24,7 +26,7 @@ public struct JoinRequest: Hashable, Sendable {
     repeat {
       uid = String(digest(uid).prefix(Host.uidLength))
     } while history.removed.contains(uid)
-    return try history.includingMissing(list).admittedRecord(
+    return try history.includingUnregisteredHosts(list).recordForJoiningHost(
       joiningHost, as: uid, podRange: podRange, apiAddress: apiAddress, replacing: replaced,
       hasNode: hasNode)
   }
@@ -56,10 +58,11 @@ public struct HostCertificateIdentity: Hashable, Sendable {
   /// Returns the record of a server that renews its certificates while the store is down. This is
   /// allowed because the store may need that server's member for a quorum. The member can be a
   /// voter before its host is in `servers`.
-  public func serverRecord(in servers: HostList, history: HostHistory) throws(HostList.Rejection)
+  public func serverRecord(in servers: HostList, history: HostMembershipHistory) throws(HostList
+    .Rejection)
     -> Host?
   {
-    let known = history.includingMissing(servers)
+    let known = history.includingUnregisteredHosts(servers)
     return known[name]?.roles.isServer == true ? try host(in: known) : nil
   }
 

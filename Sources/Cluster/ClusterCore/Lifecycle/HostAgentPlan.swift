@@ -1,6 +1,6 @@
 /// The steps that a host agent takes whenever the store's records change.
 public struct HostAgentPlan: Hashable, Sendable {
-  private let registration: RegistrationPlan
+  private let registration: HostRegistrationPlan
   private let records: HostRecords
   /// Whether the store's CAs differ from those that the host agent has saved since it connected.
   public var hasNewCAs = true
@@ -11,9 +11,9 @@ public struct HostAgentPlan: Hashable, Sendable {
 
   public enum Step: Hashable, Sendable {
     /// Saves the history, and the deny lists that follow from it.
-    case saveHistory(HostHistory)
+    case saveHistory(HostMembershipHistory)
     /// Registers this host. The resulting watch event makes the host agent plan again.
-    case register(RegistrationPlan.Step)
+    case register(HostRegistrationPlan.Step)
     case saveCAs
     /// Stores this host's CAs if they are still later than the store's.
     case uploadCAs
@@ -26,10 +26,10 @@ public struct HostAgentPlan: Hashable, Sendable {
   }
 
   /// `servers` and `history` come from the host's files, and `records` from the store.
-  public init(host: Host, servers: HostList, history: HostHistory, records: HostRecords) {
+  public init(host: Host, servers: HostList, history: HostMembershipHistory, records: HostRecords) {
     var history = history
     history.record(records)
-    registration = RegistrationPlan(
+    registration = HostRegistrationPlan(
       host: host, servers: servers, list: records.list, history: history)
     self.records = records
   }
@@ -38,7 +38,7 @@ public struct HostAgentPlan: Hashable, Sendable {
     let history = registration.history
     var steps: [Step] = [.saveHistory(history)]
     if let step = registration.stepWhileRunning { return steps + [.register(step)] }
-    let servers = history.excludingRemoved(registration.list).servers
+    let servers = history.excludingRemovedHosts(registration.list).servers
     // The first host has not finished `init`.
     guard !servers.hosts.isEmpty else { return steps }
     if hasNewerLocalCAs, registration.host.roles.contains(.controlPlane) {

@@ -11,7 +11,7 @@ public struct StartPlan: Hashable, Sendable {
   public var isRemoved = false
   /// The address of the restored host that replaced this one, if any.
   public var replacedBy: IPv4Address?
-  /// Whether this host was restored, and has `ReplacedServers` to notify.
+  /// Whether this host was restored, and has `PreRestoreServers` to notify.
   public var hasReplacedServers = false
   public var memberDirectory = ""
   /// Whether any member of this host has data.
@@ -34,7 +34,7 @@ public struct StartPlan: Hashable, Sendable {
     /// Fails if a working API server on another host has the API virtual IP, and its store does not
     /// list this host's member. Such a server belongs to a restored copy of the cluster.
     case checkAPIAddress
-    /// Adds this host's member to the store; see `MemberPlan.additionSteps`.
+    /// Adds this host's member to the store; see `StoreMemberJoinPlan.additionSteps`.
     case addMember
     case startSupervisor
     case restartComponents

@@ -61,8 +61,9 @@ public struct JSONRecordMember<Record>: Sendable {
   }
 
   /// An optional member that is not written if it is null or false.
-  public static func omittable(_ name: String, _ property: Property<some JSONRepresentable>) -> Self
-  {
+  public static func omittedIfNullOrFalse(
+    _ name: String, _ property: Property<some JSONRepresentable>
+  ) -> Self {
     let member = optional(name, property)
     return Self(name: name, read: member.read) {
       member.write($0).flatMap { $0.isNull || $0.bool == false ? .none : .some($0) }

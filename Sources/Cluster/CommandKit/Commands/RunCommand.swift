@@ -37,7 +37,7 @@ public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws ->
   } catch let failure as InvalidFlagError {
     printError(failure.message)
     return 2
-  } catch let failure as HostFailure {
+  } catch let failure as HostOperationError {
     printError("Error: \(failure.message)")
     return 1
   } catch let failure as CommandError {

@@ -99,7 +99,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public func publicKeyFile(_ name: String) -> String { "\(pki)/\(name).pub" }
 
   /// Returns the entries of the directory that do not belong to a cluster, including `lost+found`.
-  public func foreignPaths() throws(Errno) -> [String] {
+  public func nonClusterPaths() throws(Errno) -> [String] {
     let clusterPaths = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
       serversFile, resetMarker, previous, addOns, history, logs, run, path + "/store",

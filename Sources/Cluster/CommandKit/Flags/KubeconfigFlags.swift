@@ -20,11 +20,11 @@ extension FlagValues {
   /// Whether a flag of `declareAPIAccessFlags` selects the cluster.
   public var hasKubeconfigFlag: Bool { ["kubeconfig", "context", "dir"].contains(where: isGiven) }
 
-  /// Creates a client from the flags of `declareAPIAccessFlags`. See `ClusterMismatch` for its
+  /// Creates a client from the flags of `declareAPIAccessFlags`. See `KubeconfigClusterMismatch` for its
   /// writes.
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     var client = try APIClient(kubeconfigContext(), bodyBytesMax: bodyBytesMax, loop: loop)
-    if let mismatch = ClusterMismatch(self, usesStore: false) {
+    if let mismatch = KubeconfigClusterMismatch(self, usesStore: false) {
       client.beforeWrite = { mismatch.confirmOrExit() }
     }
     return client
@@ -32,7 +32,7 @@ extension FlagValues {
 
   public func kubeconfigContext(fallsBackToUserFile: Bool = true) throws -> KubeconfigContext {
     try KubeconfigContext(
-      givenText("context"), paths: kubeconfigPaths(fallsBackToUserFile: fallsBackToUserFile))
+      nonEmptyText("context"), paths: kubeconfigPaths(fallsBackToUserFile: fallsBackToUserFile))
   }
 
   /// Returns the kubeconfig files that the flags and the environment select.
@@ -41,7 +41,7 @@ extension FlagValues {
     for flag in ["kubeconfig", "context", "dir"] where isGiven(flag) && text(flag).isEmpty {
       throw InvalidFlagError("--\(flag) must not be empty")
     }
-    if let path = givenText("kubeconfig") { return [path] }
+    if let path = nonEmptyText("kubeconfig") { return [path] }
     let directory = try ClusterDirectory(clusterPath(self))
     if isGiven("dir") { return [directory.kubeconfig] }
     if case let listed = kubeconfigVariablePaths(), !listed.isEmpty { return listed }

@@ -34,7 +34,8 @@ extension FlagValues {
   ) {
     let flagEndpoints = listValue("endpoints")
     let credentials = StoreCredentials(
-      trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
+      trustedCAs: nonEmptyText("cacert"), certificate: nonEmptyText("cert"),
+      key: nonEmptyText("key"))
     guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {
       return (
         flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials, nil
@@ -61,7 +62,7 @@ extension FlagValues {
   }
 
   /// Returns the file of `--table` if that is set, and otherwise the store.
-  public func networkFeedOrigin(loop: EventLoop) throws -> NetworkFeed.Origin {
+  public func networkFeedOrigin(loop: EventLoop) throws -> NetworkRecordSource.Origin {
     if isGiven("table") { return .file(text("table")) }
     return .store(try storeClient(loop: loop))
   }

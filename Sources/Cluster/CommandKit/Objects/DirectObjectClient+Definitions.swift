@@ -17,7 +17,7 @@ extension DirectObjectClient {
     var view = try await readCRDs()
     for name in names {
       guard
-        let transaction = ManifestApplyPlanner.establishTransaction(
+        let transaction = ManifestApplyPlanner.crdEstablishmentTransaction(
           of: name, in: view, Self.makePlanContext())
       else {
         continue

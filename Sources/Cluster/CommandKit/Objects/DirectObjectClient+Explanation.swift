@@ -11,37 +11,39 @@ import StoreClient
 
 extension DirectObjectClient {
   /// Reads all state that affects an object, and explains what blocks it.
-  public func explanation(
+  public func explainStatus(
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
   ) async throws -> Explanation {
     var view = object.meta.isBeingDeleted ? try await readCRDs() : ClusterView()
-    for (kind, namespace) in Explainer.requiredCollections(for: object, types: view.types) {
+    for (kind, namespace) in ObjectStatusExplainer.requiredCollections(
+      for: object, types: view.types)
+    {
       for found in try await list(kind, in: namespace).objects {
         _ = view.put(found.withKindName(as: kind))
       }
     }
-    return try await explanation(of: object, among: view, scheduling: scheduling)
+    return try await explainStatus(of: object, among: view, scheduling: scheduling)
   }
 
   /// Adds the nodes' reports and the elections to the given API objects, and explains what blocks
   /// the object.
-  public func explanation(
+  public func explainStatus(
     of object: StoredObject, among objects: ClusterView, isPartial: Bool = false,
     scheduling: SchedulerConfiguration
   ) async throws -> Explanation {
     var view = objects
     let entries = try await self.readView(
-      of: [], below: Explainer.nodeKeyPrefixes(for: object, in: view))
+      of: [], below: ObjectStatusExplainer.nodeKeyPrefixes(for: object, in: view))
     for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
     let livenessKeys = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
     }
     for marker in try await existingKeys(of: livenessKeys) + [object] { _ = view.put(marker) }
     if object.objectKey?.kind == .networkPolicy {
-      let records = try await self.readView(of: [], below: [PolicyKey.prefix])
+      let records = try await self.readView(of: [], below: [NetworkPolicyKey.prefix])
       for record in records.objects(in: .network) { _ = view.put(record) }
     }
-    return Explainer(
+    return ObjectStatusExplainer(
       view, elected: try await electedReconcilers(), scheduling: scheduling,
       isPartial: isPartial, now: Machine.wallTime()
     ).explain(object)

@@ -154,7 +154,9 @@ public struct DirectObjectClient: Sendable {
   }
 
   /// Returns the Txn that an API server admits for the writes, or nil if they are outdated.
-  public func admittedTransaction(_ step: DelegatedStep) async throws -> ObjectTransaction? {
+  public func admittedTransaction(_ step: DelegatedAdmissionRequest) async throws
+    -> ObjectTransaction?
+  {
     guard let admission else {
       throw ObjectCommandError(
         "error: an admission webhook or policy must check this change, but this command "
@@ -177,7 +179,7 @@ public struct DirectObjectClient: Sendable {
 
   /// Validates and commits writes that are based on the objects in `view`. Returns false on a
   /// conflict.
-  public func commit(_ step: Step, in view: ClusterView) async throws -> Bool {
+  public func commit(_ step: WriteStep, in view: ClusterView) async throws -> Bool {
     var context = Self.makePlanContext()
     return try await commit(registry.transaction(for: step, in: view, context: &context))
   }
@@ -201,19 +203,21 @@ public struct DirectObjectClient: Sendable {
 
   public static func decodeObject(_ kv: KeyValue) throws -> StoredObject {
     do throws(UndecodableObjectError) { return try StoredObject(decoding: kv) } catch {
-      throw ObjectCommandError("error: " + message(about: kv, error))
+      throw ObjectCommandError("error: " + decodingErrorMessage(about: kv, error))
     }
   }
 
   /// Returns nil, after printing a warning, if the value cannot be decoded.
   public static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
     do throws(UndecodableObjectError) { return try StoredObject(decoding: kv) } catch {
-      printError("Warning: " + message(about: kv, error))
+      printError("Warning: " + decodingErrorMessage(about: kv, error))
       return nil
     }
   }
 
-  private static func message(about kv: KeyValue, _ error: UndecodableObjectError) -> String {
+  private static func decodingErrorMessage(about kv: KeyValue, _ error: UndecodableObjectError)
+    -> String
+  {
     let reason =
       switch error {
       case .unknownKey: "the key does not have the format of a Kubernetes object key"
@@ -250,5 +254,6 @@ public protocol AdmissionClient: Sendable {
   /// The directory of the cluster that the command uses, if it is known.
   var directory: String? { get }
 
-  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.AdmissionOutcome
+  func admit(_ step: DelegatedAdmissionRequest) async throws
+    -> DelegatedAdmissionRequest.AdmissionOutcome
 }

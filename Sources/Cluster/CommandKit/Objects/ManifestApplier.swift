@@ -23,7 +23,7 @@ public struct ManifestApplier {
 
   /// Applies the manifests, and calls `onApplied` for each object in order.
   public func run(
-    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
+    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
   ) async throws {
     let manifests = ManifestApplyPlanner.sortedInApplyOrder(manifests)
     let apply = ManifestApplyPlanner(
@@ -36,7 +36,8 @@ public struct ManifestApplier {
         for: ManifestApplyPlanner.createNamespaceStep(name), in: ClusterView(), context: &context)
       try view.apply(transaction, at: Int64.max / 4 + Int64(index))
     }
-    try ManifestFiles.throwIfAny(apply.predictProblems(of: manifests, in: view, context: context))
+    try ManifestFiles.throwIfAnyProblems(
+      apply.predictProblems(of: manifests, in: view, context: context))
     for name in missing { try await create(namespace: name) }
     var warnings = WarningPrinter()
     var pendingDefinitions: [String] = []
@@ -75,7 +76,7 @@ public struct ManifestApplier {
 
   private func applyManifest(
     _ manifest: Manifest, _ apply: ManifestApplyPlanner, _ warnings: inout WarningPrinter
-  ) async throws -> ManifestApplyPlanner.Outcome {
+  ) async throws -> ManifestApplyPlanner.ApplyResult {
     var attempts = 0
     var waits = 0
     while true {
@@ -85,7 +86,7 @@ public struct ManifestApplier {
         try await Task.sleep(for: ObjectRegistry.accountWait / Self.accountWaitsMax)
         continue
       }
-      let change = try change(for: manifest, apply, view)
+      let change = try computeWrite(for: manifest, apply, view)
       do {
         if let transaction = try await commit(change) {
           let patched = mode == .clientSide ? view[manifest.key]?.json : nil
@@ -93,7 +94,7 @@ public struct ManifestApplier {
           warnings.print(
             WriteWarnings.deprecationWarnings(manifest.served)
               + WriteWarnings.contentWarnings(of: change.intent)
-              + transaction.warnings + SidecarHint.warnings(about: manifest))
+              + transaction.warnings + JobSidecarWarning.warnings(about: manifest))
           guard patched != nil else { return change.outcome }
           return transaction.writes.isEmpty ? .unchanged : .configured
         }
@@ -119,7 +120,7 @@ public struct ManifestApplier {
     return try await access.commit(transaction) ? transaction : nil
   }
 
-  private func change(
+  private func computeWrite(
     for manifest: Manifest, _ apply: ManifestApplyPlanner, _ view: ClusterView
   ) throws -> ManifestApplyPlanner.ManifestWrite {
     var context = DirectObjectClient.makePlanContext(for: view)
@@ -127,7 +128,7 @@ public struct ManifestApplier {
       return try apply.computeWrite(for: manifest, in: view, context: &context)
     } catch {
       // A concurrent write since the validation has made the change invalid.
-      try ManifestFiles.throwIfAny(error.problems(of: manifest))
+      try ManifestFiles.throwIfAnyProblems(error.problems(of: manifest))
       throw error
     }
   }

@@ -55,7 +55,7 @@ public struct ManifestFiles {
       if path == "-" {
         texts.append(("-", try Self.readStandardInput()))
       } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
-        texts.append((path, try await ManifestDownload(loop: loop).download(of: path)))
+        texts.append((path, try await ManifestDownloader(loop: loop).download(of: path)))
       } else {
         try readFiles(path, into: &texts)
       }
@@ -91,16 +91,16 @@ public struct ManifestFiles {
     }
     if values.boolean("skip-unknown-kinds") {
       for line in lines { printError("Warning: skipped: \(line)") }
-      return try Self.throwIfAny(reader.problems)
+      return try Self.throwIfAnyProblems(reader.problems)
     }
-    guard !unknown.isEmpty else { return try Self.throwIfAny(reader.problems) }
+    guard !unknown.isEmpty else { return try Self.throwIfAnyProblems(reader.problems) }
     lines = reader.problems.map(\.description) + lines
     throw ObjectCommandError(
       lines.map { "error: \($0)" }.joined(separator: "\n")
         + "\nNothing was changed. Use --skip-unknown-kinds to process the other objects.")
   }
 
-  public static func throwIfAny(_ problems: [ManifestProblem]) throws {
+  public static func throwIfAnyProblems(_ problems: [ManifestProblem]) throws {
     guard !problems.isEmpty else { return }
     throw ObjectCommandError(problems.map { "error: \($0)" }.joined(separator: "\n"))
   }

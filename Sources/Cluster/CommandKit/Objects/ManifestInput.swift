@@ -22,7 +22,7 @@ public struct ManifestInput: Sendable {
   public func parseManifests(definitions: () async throws -> ClusterView) async throws
     -> ManifestReader
   {
-    let reader = parseManifests(APITypes())
+    let reader = parseManifests(APIResourceRegistry())
     guard !reader.unknownKinds.isEmpty else { return reader }
     let apply = ManifestApplyPlanner(
       registry: ObjectRegistry(writer: "keelson"), mode: .serverSide(force: true))
@@ -32,7 +32,7 @@ public struct ManifestInput: Sendable {
         context: DirectObjectClient.makePlanContext()))
   }
 
-  private func parseManifests(_ types: APITypes) -> ManifestReader {
+  private func parseManifests(_ types: APIResourceRegistry) -> ManifestReader {
     var reader = ManifestReader(
       namespace: namespace, isNamespaceGiven: isNamespaceGiven, types: types)
     reader.yamlOptions = yamlOptions

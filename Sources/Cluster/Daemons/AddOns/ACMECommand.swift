@@ -15,8 +15,8 @@ extension Command {
   } runWithValues: { values in
     runAddOnProcess("acme", values) { client, _, logger in
       try CertificateIssuer(
-        server: values.text("acme-server"), email: values.givenText("email"),
-        caFile: values.givenText("ca-file"), client: client, logger: logger
+        server: values.text("acme-server"), email: values.nonEmptyText("email"),
+        caFile: values.nonEmptyText("ca-file"), client: client, logger: logger
       ).start()
     }
   }

@@ -23,8 +23,10 @@ private func runMonitor(_ values: FlagValues) throws {
   var isStopping = false
   let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
-  let client = try values.givenText("kubeconfig").map { try APIClient(kubeconfig: $0, loop: loop) }
-  let monitor = try Monitor(settings, client: client, loop: loop, logger: logger)
+  let client = try values.nonEmptyText("kubeconfig").map {
+    try APIClient(kubeconfig: $0, loop: loop)
+  }
+  let monitor = try MonitoringServer(settings, client: client, loop: loop, logger: logger)
   for address in monitor.addresses { logger.info("serving", ["address": address]) }
   loop.run { isStopping }
   logger.info("shutting down")

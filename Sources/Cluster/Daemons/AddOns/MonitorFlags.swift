@@ -94,9 +94,9 @@ struct MonitorFlags {
   private func clusterStatusProvider() throws(InvalidFlagError) -> (
     @Sendable () async throws -> Bytes
   )? {
-    guard let directory = values.givenText("cluster-dir") else { return nil }
+    guard let directory = values.nonEmptyText("cluster-dir") else { return nil }
     return try InvalidFlagError.withContext("cannot create a worker thread") {
-      try StatusProgram(directory: directory, format: .prometheus).backgroundOutputProvider()
+      try StatusCommandRunner(directory: directory, format: .prometheus).backgroundOutputProvider()
     }
   }
 
@@ -131,7 +131,9 @@ struct MonitorFlags {
     let tls = try parseJobFlag(
       "job-tls", like: "web=ca.crt or web=ca.crt,client.crt,client.key; the files must exist"
     ) { job, text in
-      Self.tls(files: Self.commaSeparatedFields(text)).map { (job: job, settings: $0) }
+      Self.scrapeTLSSettings(files: Self.commaSeparatedFields(text)).map {
+        (job: job, settings: $0)
+      }
     }
     let targets = try parseJobFlag("target", like: "web=http://127.0.0.1:8080/metrics") {
       job, address in
@@ -146,7 +148,7 @@ struct MonitorFlags {
     return targets
   }
 
-  private static func tls(files: [String]) -> ScrapeTLS? {
+  private static func scrapeTLSSettings(files: [String]) -> ScrapeTLS? {
     guard [1, 3].contains(files.count), files.allSatisfy(Files.exists) else { return nil }
     var tls = ScrapeTLS()
     tls.trust = .file(files[0])

@@ -98,7 +98,7 @@ public struct APIAccessFlags {
 
   /// Creates the file and its directory, so that an unwritable path causes an error at startup.
   public func auditFile() throws(InvalidFlagError) -> AuditFile? {
-    guard let path = values.givenText("audit-log-path") else { return nil }
+    guard let path = values.nonEmptyText("audit-log-path") else { return nil }
     var rotation = AuditRotation()
     let mebibytes = try boundedInteger("audit-log-maxsize")
     if mebibytes > 0 { rotation.bytesMax = UInt64(mebibytes) << 20 }
@@ -177,7 +177,7 @@ public struct APIAccessFlags {
   }
 
   private func readFile(_ flag: String) throws(InvalidFlagError) -> Bytes? {
-    guard let path = values.givenText(flag) else { return nil }
+    guard let path = values.nonEmptyText(flag) else { return nil }
     return try InvalidFlagError.withContext("--\(flag): \(path)") { try Files.read(path) }
   }
 }

@@ -21,7 +21,7 @@ extension Command {
     }
     do throws(InvalidFlagError) {
       let configuration = try APIServerFlags(values).configuration()
-      return serve(configuration, values, Logger("apiserver", minimum: level))
+      return runAPIServer(configuration, values, Logger("apiserver", minimum: level))
     } catch {
       printError("apiserver: \(error.message)")
       return 2
@@ -169,7 +169,7 @@ public struct APIServerFlags {
     guard let credentials = try credentials("tls-cert-file", "tls-private-key-file") else {
       throw InvalidFlagError("--tls-cert-file and --tls-private-key-file are required")
     }
-    let clients = values.givenText("client-ca-file")
+    let clients = values.nonEmptyText("client-ca-file")
     return try makeTLSContext(
       APIServerConfiguration.servingTLSSettings(credentials, clients: clients).restricted(
         by: values.tlsPolicy()))
@@ -177,7 +177,7 @@ public struct APIServerFlags {
 
   private func kubeletClientTLSContext() throws(InvalidFlagError) -> TLSContext? {
     let clientCredentials = try credentials("kubelet-client-certificate", "kubelet-client-key")
-    let caFile = values.givenText("kubelet-certificate-authority")
+    let caFile = values.nonEmptyText("kubelet-certificate-authority")
     guard let clientCredentials else {
       if caFile == nil { return nil }
       throw InvalidFlagError(
@@ -194,7 +194,7 @@ public struct APIServerFlags {
 
   private func tokenKeys() throws(InvalidFlagError) -> TokenKeys? {
     let files = values.repeatedValues("service-account-key-file")
-    let signing = values.givenText("service-account-signing-key-file")
+    let signing = values.nonEmptyText("service-account-signing-key-file")
     if files.isEmpty && signing == nil { return nil }
     return try InvalidFlagError.withContext("cannot load the service account keys") {
       let signer = try signing.map { try TokenSigner(PrivateKey(pem: read($0), path: $0)) }
@@ -215,7 +215,7 @@ public struct APIServerFlags {
   private func credentials(
     _ certificate: String, _ key: String
   ) throws(InvalidFlagError) -> TLSCredentials? {
-    switch (values.givenText(certificate), values.givenText(key)) {
+    switch (values.nonEmptyText(certificate), values.nonEmptyText(key)) {
     case (let certificate?, let key?):
       return TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     case (nil, nil): return nil
@@ -230,7 +230,7 @@ public struct APIServerFlags {
 
 }
 
-private func serve(
+private func runAPIServer(
   _ configuration: APIServerConfiguration, _ values: FlagValues, _ logger: Logger
 ) -> Int32 {
   do {

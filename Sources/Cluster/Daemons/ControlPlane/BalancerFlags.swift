@@ -30,7 +30,7 @@ public enum BalancerFlags {
     var settings = BalancerSettings()
     settings.pool = try parseAddressPool(values.text(pool))
     settings.usesNodes = values.text(pool) == "nodes"
-    settings.provider = values.givenText(provider)
+    settings.provider = values.nonEmptyText(provider)
     guard settings.provider?.hasPrefix(bytes: "/") != false else {
       throw InvalidFlagError("--\(provider): expected the absolute path of a program")
     }

@@ -81,7 +81,8 @@ struct ComponentCommand: Sendable {
   }
 
   private func declareControllerManagerFlags(in flags: inout FlagSet) {
-    let names = ReconcilerTable.controllerManagerReconcilers().map(\.name).joined(separator: ", ")
+    let names = BuiltInReconcilers.controllerManagerReconcilers().map(\.name).joined(
+      separator: ", ")
     flags.declare(
       "only", .repeated,
       help: "comma-separated controllers to run (default: all); valid names: \(names)"
@@ -132,18 +133,19 @@ struct ComponentCommand: Sendable {
       if values.isGiven("seed") {
         configuration.setSeed(UInt64(bitPattern: values.integer("seed")))
       }
-      return ReconcilerTable.schedulerReconcilers(configuration)
+      return BuiltInReconcilers.schedulerReconcilers(configuration)
     }
-    let all = ReconcilerTable.controllerManagerReconcilers(
+    let all = BuiltInReconcilers.controllerManagerReconcilers(
       apiServers: try apiServers(values), hasDNS: values.boolean("kube-dns-service"),
       serviceRanges: try ServiceRangeFlags.ranges(values),
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
       balancers: try BalancerFlags.settings(values),
       signToken: try SigningFlags.tokenSigner(values))
-    return values.isGiven("only") ? try select(values.listValue("only"), from: all) : all
+    return values.isGiven("only") ? try selectReconcilers(values.listValue("only"), from: all) : all
   }
 
-  private func select(_ requestedNames: [String], from reconcilers: [any Reconciler]) throws
+  private func selectReconcilers(_ requestedNames: [String], from reconcilers: [any Reconciler])
+    throws
     -> [any Reconciler]
   {
     let names = reconcilers.map(\.name)
@@ -227,11 +229,11 @@ struct ComponentCommand: Sendable {
     let process = ComponentProcess(
       configuration, client: client, loop: loop, logger: logger,
       leaseFile: try leaseFile(values, logger),
-      usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
+      usage: api.map { PodMetricsClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
       delegation: api.map {
-        DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
-      }, runExternalCall: try ExternalCallRunner(loop: loop).run)
-    let port = try HealthServer.listening(
+        RemoteAdmissionClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
+      }, runExternalCall: try ExternalProgramRunner(loop: loop).run)
+    let port = try HealthServer.startListening(
       on: address, isDefault: !values.isGiven("metrics-address"), loop: loop, logger: logger,
       metrics: { process.metricsPage }, notReadyReasons: { process.notReadyReasons })
     logger.info(

@@ -22,7 +22,7 @@ extension DashboardServer {
   ]
 
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
-    let directory = try values.givenText("cluster-dir").map(ClusterDirectory.init)
+    let directory = try values.nonEmptyText("cluster-dir").map(ClusterDirectory.init)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
     @Sendable func schedulerConfiguration() throws -> SchedulerConfiguration {
@@ -35,14 +35,14 @@ extension DashboardServer {
         CertificateLifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue
       },
       status: try directory.map {
-        try StatusProgram(directory: $0.path, format: .json).backgroundOutputProvider()
+        try StatusCommandRunner(directory: $0.path, format: .json).backgroundOutputProvider()
       }
     ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(
         endpoints: urls, credentials: credentials, options: options, loop: loop)
     } explain: { evidence in
-      try await DirectObjectClient(client: store).explanation(
+      try await DirectObjectClient(client: store).explainStatus(
         of: evidence.subject, among: evidence.view, isPartial: evidence.isPartial,
         scheduling: schedulerConfiguration())
     } plan: { context in

@@ -44,7 +44,7 @@ public struct ForecastRequest: Sendable {
     let registry = try await access.clusterRegistry()
     let apply = ManifestApplyPlanner(registry: registry, mode: mode, fieldManager: fieldManager)
     let reader = try await input.parseManifests { view }
-    try ManifestFiles.throwIfAny(reader.problems)
+    try ManifestFiles.throwIfAnyProblems(reader.problems)
     let manifests = ManifestApplyPlanner.sortedInApplyOrder(reader.manifests)
     func mayList(_ key: ObjectKey) -> Bool {
       allows(AccessAttributes("list", key.kind, in: key.namespace))
@@ -78,7 +78,7 @@ extension ForecastRequest {
     ]
   }
 
-  init(_ json: JSONValue, types: APITypes) throws(APIStatus) {
+  init(_ json: JSONValue, types: APIResourceRegistry) throws(APIStatus) {
     var files: [ManifestInput.File] = []
     for file in json.at("files").elements {
       guard let name = file[0]?.string, let text = file[1]?.string.flatMap(Base64.decode) else {
@@ -127,7 +127,7 @@ extension ChangeForecast {
     let changes = changes.map { change -> JSONValue in
       var fields: [FieldChange] = []
       if let old = change.old, let new = change.new {
-        fields = FieldChange.declaredChanges(from: old, to: new)
+        fields = FieldChange.desiredStateChanges(from: old, to: new)
       }
       return [
         "object": .string(change.key.reference), "namespace": .string(change.key.namespace),

@@ -48,7 +48,7 @@ public struct HistoryFlags {
   /// Returns nil if the history is disabled.
   func configuration() throws(InvalidFlagError) -> HistoryConfiguration? {
     let settings = try settings()
-    guard let directory = values.givenText("history-dir"), settings.retention > .zero else {
+    guard let directory = values.nonEmptyText("history-dir"), settings.retention > .zero else {
       return nil
     }
     do {

@@ -166,7 +166,7 @@ public struct AgentFlags {
       try resolvedPath("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).nodePath(node)
     var configuration = AgentConfiguration(
       node: node, directory: try resolvedDirectory(directory), address: address,
-      backoff: try backoff(), executable: try Machine.executablePath())
+      backoff: try restartBackoff(), executable: try Machine.executablePath())
     if let directory = try resolvedPath("image-dir") { configuration.imageDirectory = directory }
     if let file = try resolvedPath("registries") { configuration.registriesFile = file }
     configuration.manifestDirectory =
@@ -177,7 +177,7 @@ public struct AgentFlags {
     configuration.pullNetwork = try resolvedPath("pull-network")
     configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try networkSettings()
-    configuration.eviction = try eviction()
+    configuration.eviction = try evictionSettings()
     configuration.deletedVolumeRetention = values.duration("deleted-volume-retention")
     try NodeFlags(values: values).apply(to: &configuration)
     configuration.leaseSeconds = try leaseSeconds()
@@ -189,7 +189,7 @@ public struct AgentFlags {
     return configuration
   }
 
-  public func backoff() throws(InvalidFlagError) -> RestartBackoff {
+  public func restartBackoff() throws(InvalidFlagError) -> RestartBackoff {
     let base = values.duration("restart-backoff")
     guard base >= .zero, base <= .seconds(300) else {
       throw InvalidFlagError("--restart-backoff: must be between 0s and 5m")
@@ -197,7 +197,7 @@ public struct AgentFlags {
     return RestartBackoff(base: base)
   }
 
-  public func eviction() throws(InvalidFlagError) -> EvictionSettings {
+  public func evictionSettings() throws(InvalidFlagError) -> EvictionSettings {
     try EvictionFlags(values: values).settings()
   }
 

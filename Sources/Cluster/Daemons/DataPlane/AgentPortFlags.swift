@@ -100,7 +100,7 @@ extension AgentFlags {
     let seconds = values.duration("node-lease-duration").components.seconds
     object["nodeLeaseDurationSeconds"] = .number(JSONNumber(seconds))
     for (field, flag) in Self.stringFields {
-      object[field] = values.givenText(flag).map(JSONValue.string)
+      object[field] = values.nonEmptyText(flag).map(JSONValue.string)
     }
     for (field, flag) in Self.integerFields { object[field] = values.integer(flag).json }
     for (field, flag) in Self.listFields { object[field] = values.listValue(flag).json }

@@ -25,7 +25,9 @@ private func runDNSServer(_ values: FlagValues) throws {
   let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
-  let feed = try NetworkFeed(values.networkFeedOrigin(loop: loop), loop: loop, logger: logger) {
+  let feed = try NetworkRecordSource(
+    values.networkFeedOrigin(loop: loop), loop: loop, logger: logger
+  ) {
     server.apply($0.changes)
   }
   if let predecessor {
@@ -38,7 +40,7 @@ private func runDNSServer(_ values: FlagValues) throws {
     try server.listen(inheriting: nil)
     Privileges.dropCapabilities()
   }
-  let port = try HealthServer.listening(
+  let port = try HealthServer.startListening(
     on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
     notReadyReasons: { server.isReady ? [] : ["Services have not been loaded yet"] })
   logger.info(

@@ -75,7 +75,7 @@ struct DNSFlags {
   func settings() throws(InvalidFlagError) -> DNSSettings {
     // An empty domain is replaced by the default. `keelson up` passes the agents' value, in which
     // empty means "no search list".
-    let name = values.givenText("cluster-domain") ?? NetworkSettings().clusterDomain
+    let name = values.nonEmptyText("cluster-domain") ?? NetworkSettings().clusterDomain
     guard let domain = DomainName(name) else {
       throw InvalidFlagError("--cluster-domain: expected a domain name, such as cluster.local")
     }
@@ -89,19 +89,19 @@ struct DNSFlags {
       guard stub.server != SocketAddress(settings.address) else { continue }
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }
-    settings.upstreamNetwork = values.givenText("upstream-netns")
-    settings.directory = values.givenText("data-dir")
+    settings.upstreamNetwork = values.nonEmptyText("upstream-netns")
+    settings.directory = values.nonEmptyText("data-dir")
     let links = values.repeatedValues("agent-dir").map(PodResolvConfLinks.init)
     settings.resolverDirectories = links.map(\.path)
     settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
-    if let reports = settings.directory.map(DNSBudgetReports.init) {
+    if let reports = settings.directory.map(DNSQueryLimitReports.init) {
       settings.reportExcess = reports.addReport
     }
     return settings
   }
 
   private func listenAddress(in services: IPRange) throws(InvalidFlagError) -> IPEndpoint {
-    guard let text = values.givenText("listen") else {
+    guard let text = values.nonEmptyText("listen") else {
       return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
     // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
@@ -119,7 +119,7 @@ struct DNSFlags {
     guard allowed.count == values.listValue("allow").count else {
       throw InvalidFlagError("--allow: expected CIDR ranges, such as 192.0.2.0/24")
     }
-    guard values.givenText("node-ip") != nil else { return allowed }
+    guard values.nonEmptyText("node-ip") != nil else { return allowed }
     guard let addresses = values.addresses("node-ip") else {
       throw InvalidFlagError("--node-ip: expected an IPv4 address, such as 192.0.2.10")
     }
@@ -128,7 +128,7 @@ struct DNSFlags {
 
   private func upstreams() throws(InvalidFlagError) -> DNSSettings.UpstreamSource {
     let forwarders = values.listValue("forward")
-    if forwarders.isEmpty, let path = values.givenText("resolv-conf") {
+    if forwarders.isEmpty, let path = values.nonEmptyText("resolv-conf") {
       return .resolvConf(path: path)
     }
     let servers = forwarders.compactMap(Self.parseServerAddress)

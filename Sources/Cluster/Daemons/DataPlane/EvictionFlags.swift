@@ -62,7 +62,7 @@ struct EvictionFlags {
           + "set one, such as --eviction-soft-grace-period \(signal.rawValue)=1m30s")
     }
     let grace = values.integer("eviction-max-pod-grace-period")
-    let limit = DisruptionSettings.graceSecondsLimit
+    let limit = EvictionTerminationSettings.graceSecondsLimit
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
     return settings

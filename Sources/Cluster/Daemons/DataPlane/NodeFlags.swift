@@ -39,7 +39,7 @@ struct NodeFlags {
     flags.declare(
       "node-external-ip", .repeated,
       help: "public IP address of a node behind 1:1 NAT; \"none\" removes it")
-    let images = ImageCollectionPolicy()
+    let images = ImageGCPolicy()
     flags.declare(
       "image-gc-high-threshold", .integer, default: "\(images.highPercent)",
       help: "disk usage in percent at which image garbage collection starts; 100 disables it")
@@ -157,8 +157,8 @@ struct NodeFlags {
     return taints
   }
 
-  private func imageGCPolicy() throws(InvalidFlagError) -> ImageCollectionPolicy {
-    var policy = ImageCollectionPolicy()
+  private func imageGCPolicy() throws(InvalidFlagError) -> ImageGCPolicy {
+    var policy = ImageGCPolicy()
     policy.highPercent = values.integer("image-gc-high-threshold")
     policy.lowPercent = values.integer("image-gc-low-threshold")
     policy.idleTimeMin = values.duration("minimum-image-ttl-duration")

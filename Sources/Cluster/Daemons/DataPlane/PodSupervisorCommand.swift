@@ -39,7 +39,7 @@ extension Command {
     }
     do throws(Errno) {
       let runc = InMemoryRuncBinary()
-      let directory = try SupervisorTemplateProcess.serveForkRequests(
+      let directory = try SupervisorForkServer.serveForkRequests(
         podsDirectory: values.text("pods"), runc: runc)
       return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
     } catch {

@@ -39,7 +39,7 @@ private func runProxy(_ values: FlagValues) throws {
   let signals = try loop.handleTermination { shutdown.begin() }
   let proxy = try ProxyProcess(
     settings, origin: values.networkFeedOrigin(loop: loop), loop: loop, logger: logger)
-  let port = try HealthServer.listening(
+  let port = try HealthServer.startListening(
     on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
     metrics: { proxy.metricsPage }, notReadyReasons: { proxy.notReadyReasons })
   let health = healthAddress.map { ProxyHealthPort(on: $0, for: proxy, loop: loop, logger: logger) }

@@ -87,8 +87,8 @@ public struct ProxyFlags {
     }
     var settings = ProxySettings(node: values.text("node"), networks: try networks())
     settings.mode = try mode()
-    settings.scheduler = try scheduler()
-    settings.overlay = try overlay()
+    settings.scheduler = try ipvsScheduler()
+    settings.overlay = try overlayMode()
     try BGPFlags(values).apply(to: &settings.bgp)
     try Self.validateIPFamilies(
       settings.overlay, settings.bgp, families: settings.networks.map(\.family))
@@ -98,10 +98,10 @@ public struct ProxyFlags {
         "--overlay wireguard cannot encrypt pod traffic with --pod-routes=false; remove one of "
           + "the two flags")
     }
-    if let path = values.givenText("data-dir"), !values.isGiven("table") {
+    if let path = values.nonEmptyText("data-dir"), !values.isGiven("table") {
       settings.dataDirectory = path
     }
-    if let path = values.givenText("agent-dir") {
+    if let path = values.nonEmptyText("agent-dir") {
       settings.readPods = { NodeDirectory(path).connectedPods(withListeningPorts: $0) }
     }
     settings.syncPeriod = values.duration("sync-period")
@@ -117,11 +117,11 @@ public struct ProxyFlags {
     return try enumValue("proxy-mode", of: "auto, ipvs, nftables") as ProxyMode
   }
 
-  public func scheduler() throws(InvalidFlagError) -> IPVSScheduler {
+  public func ipvsScheduler() throws(InvalidFlagError) -> IPVSScheduler {
     try enumValue("ipvs-scheduler", of: Self.schedulers)
   }
 
-  public func overlay() throws(InvalidFlagError) -> OverlayMode {
+  public func overlayMode() throws(InvalidFlagError) -> OverlayMode {
     try enumValue("overlay", of: "none, vxlan, ipip, wireguard")
   }
 

@@ -6,7 +6,7 @@ import Transport
 extension HealthServer {
   /// Listens on the address of `--metrics-address`. A default address that is in use is replaced by
   /// a free port, so that several copies can run on one host.
-  static func listening(
+  static func startListening(
     on address: SocketAddress, isDefault: Bool = false, loop: EventLoop, logger: Logger,
     constants: [String: String] = [:], metrics: @escaping () -> String,
     notReadyReasons: @escaping () -> [String]
@@ -20,7 +20,7 @@ extension HealthServer {
         throw InvalidFlagError("--metrics-address: cannot listen on \(address): \(error)")
       }
     }
-    let port = try listening(
+    let port = try startListening(
       on: SocketAddress(address.host, port: 0), loop: loop, logger: logger, constants: constants,
       metrics: metrics, notReadyReasons: notReadyReasons)
     logger.info(

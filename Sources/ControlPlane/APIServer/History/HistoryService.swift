@@ -54,7 +54,7 @@ final class HistoryService {
     failing = metrics.gauge(
       "keelson_history_failing", help: "1 if the cluster history cannot be recorded, otherwise 0.")
     size = metrics.gauge("keelson_history_bytes", help: "Size of the cluster history on disk.")
-    scheduleStep(after: .zero)
+    scheduleWorkerStep(after: .zero)
   }
 
   /// Whether everything that was received has been written.
@@ -105,32 +105,33 @@ final class HistoryService {
   func close() {
     isClosed = true
     peers?.close()
-    scheduleStep(after: .zero)
+    scheduleWorkerStep(after: .zero)
   }
 
   // MARK: - Steps
 
   private func enqueueEvent(_ event: HistoryRecorder.Event, after delay: Duration = .zero) {
     pending.append(event)
-    scheduleStep(after: delay)
+    scheduleWorkerStep(after: delay)
   }
 
-  private func scheduleStep(after delay: Duration) {
+  private func scheduleWorkerStep(after delay: Duration) {
     let time = Machine.now() + delay
     if let due, due <= time { return }
     due = time
-    loop.schedule(after: delay) { [weak self] in if self?.due == time { self?.stepWorker() } }
+    loop.schedule(after: delay) { [weak self] in if self?.due == time { self?.sendEventsToWorker() }
+    }
   }
 
-  private func stepWorker() {
+  private func sendEventsToWorker() {
     guard !isStepping else { return }
     due = nil
     guard let worker = worker ?? openWorker() else {
-      return scheduleStep(after: .milliseconds(200))
+      return scheduleWorkerStep(after: .milliseconds(200))
     }
     let events = exchange(&pending, with: [])
     (isStepping, pendingBytes) = (true, 0)
-    loop.offload(to: thread) {
+    loop.runInBackground(to: thread) {
       worker.step(events)
     } completion: { [self] outcome in
       isStepping = false
@@ -139,7 +140,7 @@ final class HistoryService {
       if !isClosed { outcome.effects.forEach(perform) }
       // A timer may have fired while the worker was running.
       let delay = due.take().map { max(.zero, $0 - Machine.now()) }
-      scheduleStep(after: min(delay ?? outcome.interval, outcome.interval))
+      scheduleWorkerStep(after: min(delay ?? outcome.interval, outcome.interval))
     }
   }
 

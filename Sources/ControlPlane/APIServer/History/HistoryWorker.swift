@@ -7,7 +7,7 @@ import Synchronization
 
 /// A `HistoryRecorder` and the lock on its directory. `step` blocks, so call it on a worker thread.
 final class HistoryWorker: Sendable {
-  struct Outcome: Sendable {
+  struct StepResult: Sendable {
     let effects: [HistoryRecorder.Effect]
     let interval: Duration
     let failure: String?
@@ -44,9 +44,9 @@ final class HistoryWorker: Sendable {
       ) { Hex.decode($0.text).flatMap(SymmetricKey.init) })
   }
 
-  func step(_ events: [HistoryRecorder.Event]) -> Outcome {
+  func step(_ events: [HistoryRecorder.Event]) -> StepResult {
     recorder.withLock {
-      Outcome(
+      StepResult(
         effects: $0.step(events, at: Self.now), interval: $0.stepInterval, failure: $0.failure,
         bytesUsed: $0.bytesUsed)
     }

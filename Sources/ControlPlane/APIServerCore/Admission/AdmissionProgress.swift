@@ -54,7 +54,7 @@ extension RequestState {
       do {
         let object = try conversion.convertedObjects(in: shellResponse)[0]
         progress.responses.conversions[call] = .success(
-          call.version.custom?.converted(object) ?? object)
+          call.version.custom?.convertedToThisVersion(object) ?? object)
       } catch {
         progress.responses.conversions[call] = .failure(AdmissionDenial(status: error.json))
       }
@@ -75,7 +75,7 @@ extension RequestState {
   /// Returns the webhook calls that a write is waiting for, or throws its rejection. If there are
   /// calls, `admissionContext` must have been called for this request.
   mutating func handleRejection(
-    after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
+    after rejection: WriteRejection, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
     // With a stale cache, a webhook would see an outdated object and then be called again.
@@ -113,7 +113,7 @@ extension RequestState {
     return .callShell(.call(pendingCalls.map(\.outboundCall)))
   }
 
-  mutating func record(_ notes: AdmissionNotes) {
+  mutating func record(_ notes: AdmissionWarningsAndAnnotations) {
     warnings += notes.warnings
     auditAnnotations.merge(notes.auditAnnotations) { _, latest in latest }
   }
@@ -136,7 +136,7 @@ extension RequestState {
   }
 }
 
-extension Rejection {
+extension WriteRejection {
   var isWaitingForWebhook: Bool {
     switch self {
     case .awaitsWebhooks, .awaitsConversion: true

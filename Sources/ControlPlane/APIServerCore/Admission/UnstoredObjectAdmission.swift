@@ -32,9 +32,9 @@ enum UnstoredObjectAdmission {
     }
     let server = exchange.admissionContext(as: user, serving, &context).admission.server
     var chain = AdmissionChain(request, in: serving.view, server: server)
-    var notes = AdmissionNotes()
-    do throws(Rejection) {
-      let admitted = try chain?.admitDocument(notes: &notes)
+    var notes = AdmissionWarningsAndAnnotations()
+    do throws(WriteRejection) {
+      let admitted = try chain?.admitUnstoredObject(notes: &notes)
       if let admitted, admitted != request.object {
         rewriteRequest(&exchange, request, to: admitted)
       }

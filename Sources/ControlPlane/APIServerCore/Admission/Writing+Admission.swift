@@ -28,7 +28,8 @@ extension WriteRequest {
 
   /// Admits a replica update as an update of a Scale object, and returns the intents after webhook
   /// mutation.
-  mutating func admittedAsScale(_ intents: [WriteIntent]) throws(Rejection) -> [WriteIntent] {
+  mutating func admitAsScaleUpdate(_ intents: [WriteIntent]) throws(WriteRejection) -> [WriteIntent]
+  {
     guard case .update(let current, var desired)? = intents.first else { return intents }
     var request = AdmissionRequest(.update, target.served)
     (request.subresource, request.documentKind) = ("scale", Scale.kind)
@@ -36,17 +37,17 @@ extension WriteRequest {
     request.user = context.admission.user ?? .null
     request.options = context.admission.server?.options ?? JSONObject()
     request.isDryRun = request.options["dryRun"] != nil
-    request.oldObject = ObjectAspect.scale.clientView(current.versionedJSON, target)
+    request.oldObject = ObjectPart.scale.servedRepresentation(current.versionedJSON, target)
     if desired.metadata.json["resourceVersion"] == nil {
       desired.metadata.resourceVersion = String(current.modRevision)
     }
-    request.object = ObjectAspect.scale.clientView(desired, target)
+    request.object = ObjectPart.scale.servedRepresentation(desired, target)
     var chain = AdmissionChain(request, in: serving.view, server: context.admission.server)
-    guard let scale = try chain?.admitDocument(notes: &context.admission.notes),
+    guard let scale = try chain?.admitUnstoredObject(notes: &context.admission.notes),
       scale["spec"] != request.object?["spec"]
     else { return intents }
     do {
-      return [try ObjectAspect.scale.intent(from: current, to: scale, target)]
+      return [try ObjectPart.scale.writeIntent(from: current, to: scale, target)]
     } catch {
       throw .denied(AdmissionDenial(status: error.json))
     }

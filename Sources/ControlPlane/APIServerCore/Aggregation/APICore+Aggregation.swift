@@ -4,22 +4,24 @@ import Objects
 
 /// Checks the availability of extension APIs, and writes the results to their APIServices.
 extension APICore {
-  mutating func updateExtensions(_ changes: [ObjectChange]) {
+  mutating func updateExtensionAPIs(_ changes: [ObjectChange]) {
     for object in extensions.apply(changes, now: now.instant) { updateStatus(.local, of: object) }
   }
 
-  mutating func checkExtensions() {
+  mutating func startDueAvailabilityChecks() {
     for api in extensions.startDueChecks(now: now.instant) {
       do throws(APIServiceAvailability) {
         let check = try ExtensionDiscoveryCheck(api, in: cache.view, random: &random)
         sendInternalRequest(.callExtensions(check.calls), for: .extensionCheck(check))
       } catch {
-        finishCheck(api.spec) { ($0.availability, $0.openAPIQuery) = (error, nil) }
+        finishAvailabilityCheck(api.spec) { ($0.availability, $0.openAPIQuery) = (error, nil) }
       }
     }
   }
 
-  mutating func finishCheck(_ spec: ExtensionAPI.Spec, _ update: (inout ExtensionAPI) -> Void) {
+  mutating func finishAvailabilityCheck(
+    _ spec: ExtensionAPI.Spec, _ update: (inout ExtensionAPI) -> Void
+  ) {
     guard let found = extensions.finishCheck(spec, now: now.instant, random: &random, update),
       let object = ExtensionAPIs.apiService(of: spec.name, in: cache.view)
     else { return }
@@ -38,7 +40,7 @@ extension APICore {
   }
 
   /// Proxies a request to an extension API server, which logs it with the same audit ID.
-  mutating func proxyToExtension(_ id: RequestID, _ extensionCall: ExtensionCall) {
+  mutating func proxyToExtension(_ id: RequestID, _ extensionCall: ExtensionServerRequest) {
     var extensionCall = extensionCall
     if let auditID = audit?.auditID(of: id), extensionCall.call.fields["audit-id"] == nil {
       extensionCall.call.fields.append("audit-id", Bytes(auditID))

@@ -51,12 +51,12 @@ struct ExtensionAPI: Sendable {
   /// Returns a call to a random endpoint of the Service.
   func makeCall(
     _ target: String, in view: ClusterView, random: inout PRNG
-  ) throws(APIServiceAvailability) -> ExtensionCall {
+  ) throws(APIServiceAvailability) -> ExtensionServerRequest {
     do throws(WebhookCallError) {
       let endpoint = try spec.service.endpoint(in: view, random: &random)
       var call = OutboundCall(host: spec.service.host, port: endpoint.port, target: target)
       (call.address, call.caBundle) = (endpoint.address, spec.caBundle)
-      return ExtensionCall(call: call, verifiesServer: spec.verifiesServer)
+      return ExtensionServerRequest(call: call, verifiesServer: spec.verifiesServer)
     } catch {
       throw APIServiceAvailability(unreachable: spec.service, in: view)
     }
@@ -65,7 +65,7 @@ struct ExtensionAPI: Sendable {
 
 /// A call that the API server sends as the front proxy. It presents the proxy client certificate,
 /// so the server trusts the `X-Remote-*` headers.
-public struct ExtensionCall: Equatable, Sendable {
+public struct ExtensionServerRequest: Equatable, Sendable {
   public var call: OutboundCall
   /// False only if the APIService sets `insecureSkipTLSVerify`.
   public let verifiesServer: Bool

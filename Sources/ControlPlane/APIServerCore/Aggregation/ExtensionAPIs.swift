@@ -26,7 +26,7 @@ struct ExtensionAPIs: Sendable {
   }
 
   private static let kind: Kind = {
-    guard let kind = Kind.stored(plural: "apiservices") else {
+    guard let kind = Kind.storedKind(plural: "apiservices") else {
       preconditionFailure("APIServices are kept")
     }
     return kind

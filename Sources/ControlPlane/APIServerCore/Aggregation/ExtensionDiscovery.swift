@@ -7,7 +7,7 @@ import Objects
 /// `/openapi/v3`. It uses the results of the last checks, so it never waits for a server.
 enum ExtensionDiscovery {
   /// The merged documents by path and content type, each with the ETag of its source document.
-  typealias Cache = Guarded<[String: (source: Bytes?, document: Document)]>
+  typealias Cache = Guarded<[String: (source: Bytes?, document: DocumentWithETag)]>
 
   /// The priority of locally served versions relative to those of extension APIs.
   private static let localPriority: Int64 = 100
@@ -36,7 +36,7 @@ enum ExtensionDiscovery {
     let key = "\(parts) \(response.fields["content-type"] ?? "")"
     let document = serving.extensions.documents.withLock { known in
       if let cached = known[key], cached.source == source { return cached.document }
-      let created = Document(
+      let created = DocumentWithETag(
         mergedDocument(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
       known[key] = (source, created)
       return created

@@ -9,7 +9,7 @@ import ReconcilerKit
 struct ExtensionDiscoveryCheck: Sendable {
   let spec: ExtensionAPI.Spec
   /// Two calls for each endpoint: one for its resources, and one for its list of OpenAPI documents.
-  private(set) var calls: [ExtensionCall] = []
+  private(set) var calls: [ExtensionServerRequest] = []
 
   private static let endpointSampleCount = 4
   private static let timeout = Duration.seconds(5)
@@ -20,7 +20,7 @@ struct ExtensionDiscoveryCheck: Sendable {
   init(_ api: ExtensionAPI, in view: ClusterView, random: inout PRNG) throws(APIServiceAvailability)
   {
     spec = api.spec
-    var sampled: [ExtensionCall] = []
+    var sampled: [ExtensionServerRequest] = []
     for _ in 0..<Self.endpointSampleCount {
       var call = try api.makeCall("/" + spec.name.path, in: view, random: &random)
       (call.call.method, call.call.timeout) = ("GET", Self.timeout)

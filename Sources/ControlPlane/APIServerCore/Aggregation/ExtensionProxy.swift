@@ -21,7 +21,7 @@ enum ExtensionProxy {
       throw .badRequest(
         "the request path must not contain a space, an encoded slash, or a '.' or '..' segment")
     }
-    var call: ExtensionCall
+    var call: ExtensionServerRequest
     do throws(APIServiceAvailability) {
       if let found = api.availability, !found.isAvailable { throw found }
       call = try api.makeCall(exchange.request.target, in: serving.view, random: &random)
@@ -70,7 +70,7 @@ enum ExtensionProxy {
 }
 
 /// Relays an extension API server's response as it arrives, whatever its status.
-public struct ExtensionResponse: RelayedResponse {
+public struct ExtensionServerResponse: RelayedResponse {
   /// A response without a body, which is held until it ends.
   private var bodiless: APIResponse?
 

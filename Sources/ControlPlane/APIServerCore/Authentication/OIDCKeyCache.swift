@@ -82,7 +82,7 @@ struct OIDCKeyCache: Sendable {
 
   var canQueueRequest: Bool { waiting.count < Self.waitingCountMax }
 
-  mutating func wait(_ id: RequestID) { waiting.append(id) }
+  mutating func addWaiter(_ id: RequestID) { waiting.append(id) }
 
   // MARK: - Fetching
 

@@ -12,22 +12,22 @@ struct TokenCache: Sendable {
     case secret(SecretTokenClaims)
   }
 
-  private var entries: [ExactString: Claims] = [:]
+  private var entries: [ByteComparedString: Claims] = [:]
   /// The cached tokens, oldest first, which is also the order of expiry.
   private var order = Deque<(token: String, until: Instant)>()
 
   var count: Int { entries.count }
 
-  subscript(token: String) -> Claims? { entries[ExactString(token)] }
+  subscript(token: String) -> Claims? { entries[ByteComparedString(token)] }
 
   /// Caches a token with a valid signature. Claims that are not a service account's are ignored.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
     let claims =
       ServiceAccountClaims(bytes).map(Claims.expiring)
       ?? SecretTokenClaims(bytes).map(Claims.secret)
-    guard let claims, entries[ExactString(token)] == nil else { return }
+    guard let claims, entries[ByteComparedString(token)] == nil else { return }
     if entries.count == Self.countMax { removeFirst() }
-    entries[ExactString(token)] = claims
+    entries[ByteComparedString(token)] = claims
     order.append((token, now + Self.lifetime))
   }
 
@@ -37,6 +37,6 @@ struct TokenCache: Sendable {
   }
 
   private mutating func removeFirst() {
-    if let first = order.popFirst() { entries[ExactString(first.token)] = nil }
+    if let first = order.popFirst() { entries[ByteComparedString(first.token)] = nil }
   }
 }

@@ -37,7 +37,7 @@ enum Authorization {
     guard let requested = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))
     }
-    if DeletedPodSearch.serves(requested) {
+    if DeletedPodSearch.handlesResource(requested) {
       return DeletedPodSearch.requiredPermission(in: requested.namespace, name: requested.name)
     }
     var resource = AccessAttributes.ResourceAttributes(

@@ -146,7 +146,7 @@ struct NodeRestriction {
     let annotations = [json, old ?? JSONObject()].map { ObjectMeta(of: $0).annotations }
     for key in annotations.flatMap(\.keys).sorted()
     where annotations[0][key] != annotations[1][key]
-      && ExtensionPermission(of: key) == .clusterObject
+      && ExtensionKeyPermission(of: key) == .clusterObject
     {
       throw forbidden(
         .node, name, "node \"\(node)\" is not allowed to modify the annotation \(key)")
@@ -207,9 +207,9 @@ struct NodeRestriction {
     let named =
       sources.compactMap(\.serviceAccountToken?.audience)
       + csiTokenRequests(of: pod).map(\.audience)
-    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ExactString($0) })
+    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ByteComparedString($0) })
     for audience in claims.audiences
-    where !used.contains(ExactString(audience)) && !isGranted(audience) {
+    where !used.contains(ByteComparedString(audience)) && !isGranted(audience) {
       throw forbidden(
         .serviceAccount, claims.account.name,
         "no volume of the pod requests a service account token "

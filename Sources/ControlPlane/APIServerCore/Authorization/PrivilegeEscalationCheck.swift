@@ -74,7 +74,7 @@ enum PrivilegeEscalationCheck {
     let volumes = AccessAttributes.ResourceAttributes(plural: Kind.persistentVolume.plural)
     let before = old.map { ObjectMeta(of: $0).annotations } ?? [:]
     let changed = ObjectMeta(of: namespace).annotations.filter { before[$0.key] != $0.value }.keys
-    guard let name = changed.filter({ ExtensionPermission(of: $0) == .createVolumes }).min(),
+    guard let name = changed.filter({ ExtensionKeyPermission(of: $0) == .createVolumes }).min(),
       !access.allows(user, AccessAttributes(verb: "create", .resource(volumes)))
     else { return nil }
     return "the annotation \(name) gives access to the deleted volumes of another namespace, and "

@@ -13,8 +13,8 @@ struct RBACIndex: Sendable {
 
   /// A service account counts as a user.
   private enum Subject: Hashable {
-    case user(ExactString)
-    case group(ExactString)
+    case user(ByteComparedString)
+    case group(ByteComparedString)
   }
 
   private struct Grant: Equatable {
@@ -71,8 +71,8 @@ struct RBACIndex: Sendable {
 
   /// Inserts the grant in the order of binding names, unless it is already present.
   private static func insert(_ grant: Grant, into list: inout [Grant]) {
-    let name = ExactString(grant.binding.name)
-    let position = list.firstIndex { ExactString($0.binding.name) >= name } ?? list.count
+    let name = ByteComparedString(grant.binding.name)
+    let position = list.firstIndex { ByteComparedString($0.binding.name) >= name } ?? list.count
     if position < list.count, list[position].binding == grant.binding { return }
     list.insert(grant, at: position)
   }
@@ -83,13 +83,15 @@ struct RBACIndex: Sendable {
     binding.subjects.compactMap { subject in
       let name = subject.name
       switch subject.kind {
-      case "User": return (.user(ExactString(name)), "User \(GoStringFormatting.quoted(name))")
-      case "Group": return (.group(ExactString(name)), "Group \(GoStringFormatting.quoted(name))")
+      case "User":
+        return (.user(ByteComparedString(name)), "User \(GoStringFormatting.quoted(name))")
+      case "Group":
+        return (.group(ByteComparedString(name)), "Group \(GoStringFormatting.quoted(name))")
       case "ServiceAccount":
         let accountNamespace = subject.namespace.isEmpty ? namespace : subject.namespace
         guard !accountNamespace.isEmpty else { return nil }
         return (
-          .user(ExactString(UserInfo.serviceAccountName(accountNamespace, name))),
+          .user(ByteComparedString(UserInfo.serviceAccountName(accountNamespace, name))),
           "ServiceAccount \(GoStringFormatting.quoted("\(name)/\(accountNamespace)"))"
         )
       default: return nil
@@ -147,7 +149,8 @@ struct RBACIndex: Sendable {
     _ user: UserInfo, in namespace: String, _ body: (Grant, [PolicyRule]) -> Bool
   ) {
     let subjects =
-      [Subject.user(ExactString(user.name))] + user.groups.map { Subject.group(ExactString($0)) }
+      [Subject.user(ByteComparedString(user.name))]
+      + user.groups.map { Subject.group(ByteComparedString($0)) }
     for table in [clusterGrants, namespace.isEmpty ? nil : grants[namespace]] {
       guard let table else { continue }
       for subject in subjects {

@@ -12,8 +12,7 @@ struct SigningAdmission {
   let serving: ServerContext
 
   /// Throws 403. `object` is the request as it would be written.
-  func admitWrite(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus)
-  {
+  func admitWrite(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectPart) throws(APIStatus) {
     let request = SigningRequest(object)
     let reason =
       if let old = serving.view[key] {
@@ -43,7 +42,7 @@ struct SigningAdmission {
   }
 
   private func rejectionReason(
-    ofChanging old: SigningRequest, to new: SigningRequest, _ aspect: ObjectAspect
+    ofChanging old: SigningRequest, to new: SigningRequest, _ aspect: ObjectPart
   ) -> String? {
     guard
       aspect == .approval || new.conditions != old.conditions || new.certificate != old.certificate

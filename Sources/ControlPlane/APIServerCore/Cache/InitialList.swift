@@ -8,7 +8,7 @@ import ReconcilerRuntimeCore
 /// The initial list of an API server. Worker threads decode each page while the store produces the
 /// next one.
 ///
-///     store --page--> ListedPage --another thread--> PageObjects --> view
+///     store --page--> UndecodedListPage --another thread--> DecodedListPage --> view
 ///
 /// The `ClusterView` is not visible until it is complete. A restarted list fills a new one.
 struct InitialList: Sendable {
@@ -34,13 +34,13 @@ struct InitialList: Sendable {
 
   mutating func makePage(
     _ values: [KeyValue], isLast: Bool, sharing subtrees: Guarded<SharedSubtrees>
-  ) -> ListedPage {
+  ) -> UndecodedListPage {
     hasLastPage = isLast
     nextNumber += 1
-    return ListedPage(number: nextNumber - 1, values: values, subtrees: subtrees)
+    return UndecodedListPage(number: nextNumber - 1, values: values, subtrees: subtrees)
   }
 
-  mutating func add(_ page: PageObjects) {
+  mutating func add(_ page: DecodedListPage) {
     guard page.number >= nextExpectedPage else { return }
     outOfOrderPages[page.number] = page.objects
     unreadable += page.unreadable
@@ -56,14 +56,14 @@ struct InitialList: Sendable {
 }
 
 /// An undecoded page of an API server's initial list.
-public struct ListedPage: Sendable {
+public struct UndecodedListPage: Sendable {
   fileprivate let number: Int
   fileprivate let values: [KeyValue]
   fileprivate let subtrees: Guarded<SharedSubtrees>
 
   /// Checks the syntax of each value and extracts the object's UID, owners and node. The JSON is
   /// fully parsed on first access. This is most of the work at startup, and any thread may do it.
-  public func decodeObjects() -> PageObjects {
+  public func decodeObjects() -> DecodedListPage {
     var objects: [StoredObject] = []
     var unreadable: [UnreadableKey] = []
     objects.reserveCapacity(values.count)
@@ -75,12 +75,12 @@ public struct ListedPage: Sendable {
         unreadable.append(UnreadableKey(value, error))
       }
     }
-    return PageObjects(number: number, objects: objects, unreadable: unreadable)
+    return DecodedListPage(number: number, objects: objects, unreadable: unreadable)
   }
 }
 
-/// The objects of a `ListedPage`.
-public struct PageObjects: Sendable {
+/// The objects of a `UndecodedListPage`.
+public struct DecodedListPage: Sendable {
   fileprivate let number: Int
   fileprivate let objects: [StoredObject]
   fileprivate let unreadable: [UnreadableKey]

@@ -48,7 +48,7 @@ struct ObjectLabelIndex: Sendable {
 
   /// Returns the smallest indexed superset of the scope's objects, in key order, or nil if the
   /// selector requires no value of an indexed label.
-  func candidates(of scope: ObjectScope) -> ArraySlice<StoredObject>? {
+  func candidates(of scope: ListWatchScope) -> ArraySlice<StoredObject>? {
     guard !columns.isEmpty else { return nil }
     var fewest: ArraySlice<StoredObject>?
     for (label, values) in scope.selector.labels.requiredValues {
@@ -60,7 +60,7 @@ struct ObjectLabelIndex: Sendable {
       guard count < fewest?.count ?? .max else { continue }
       if groups.count == 1 {
         fewest = groups[0]
-      } else if count <= ListSelection.sliceCount {
+      } else if count <= IncrementalListScan.sliceCount {
         fewest = groups.joined().map { ($0.key.bytes, $0) }.sorted { $0.0 < $1.0 }.map(\.1)[...]
       }
     }
@@ -68,7 +68,7 @@ struct ObjectLabelIndex: Sendable {
   }
 
   /// Starts indexing one more label of a scope whose list had to scan many objects.
-  mutating func requestIndex(_ scope: ObjectScope, now: Instant) {
+  mutating func requestIndex(_ scope: ListWatchScope, now: Instant) {
     let labels = scope.selector.labels.requiredValues.map(\.key)
     guard !isDue, let label = labels.first(where: { labelIndex(scope.kind, $0) == nil }) else {
       return
@@ -80,12 +80,12 @@ struct ObjectLabelIndex: Sendable {
     columns.append(LabelIndex(kind: scope.kind, label: label, createdAt: now))
   }
 
-  mutating func indexNextSlice(from view: ClusterView) {
+  mutating func indexNextBatch(from view: ClusterView) {
     guard let index = columns.firstIndex(where: { $0.filledUpTo != nil }),
       let last = columns[index].filledUpTo
     else { return }
     let all = view.objects(columns[index].kind)
-    let slice = all[all.index(after: last)...].prefix(ListSelection.sliceCount)
+    let slice = all[all.index(after: last)...].prefix(IncrementalListScan.sliceCount)
     for object in slice {
       guard let value = object.meta.labels[columns[index].label] else { continue }
       columns[index].objects[value, default: []].append(object)

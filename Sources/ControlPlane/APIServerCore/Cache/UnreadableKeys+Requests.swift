@@ -35,7 +35,7 @@ extension UnreadableKeys {
       if verb == .watch, case .at = options.revision, options.sendsInitialEvents != true {
         return nil
       }
-      let scope = ObjectScope(
+      let scope = ListWatchScope(
         kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
       let name = options.selector.fields.name
       needed = matchingEntries { scope.covers($0) && $0.name.hasSameBytes(of: name ?? $0.name) }
@@ -82,7 +82,7 @@ extension UnreadableKeys {
       throw .unreadable([entry])
     }
     if let version = request.resourceVersion, version != String(entry.modRevision) {
-      throw APIStatus(.conflict(key.kind, name: key.name, reason: Rejection.modifiedMessage))
+      throw APIStatus(.conflict(key.kind, name: key.name, reason: WriteRejection.modifiedMessage))
     }
     let details = APIStatus.Details(name: key.name, group: key.kind.group, kind: key.kind.plural)
     let status: JSONValue = [

@@ -21,7 +21,7 @@ struct ObjectChange: Sendable {
 ///     listing --> listed, decoding --> ready, loading past changes --> ready
 ///
 /// The list is at the store's current revision and objects are parsed on first access, so that the
-/// API server can serve as early as possible. `BackfillReader` then loads the earlier changes. Only
+/// API server can serve as early as possible. `WatchHistoryLoader` then loads the earlier changes. Only
 /// watches that resume from an older revision wait for them.
 struct WatchCache: Sendable {
   struct Limits: Equatable, Sendable {
@@ -33,7 +33,7 @@ struct WatchCache: Sendable {
   }
 
   private(set) var view = ClusterView(isFullyIndexed: false)
-  private(set) var window: ChangeWindow
+  private(set) var window: RecentChangeBuffer
   var labels = ObjectLabelIndex()
   private(set) var unreadable = UnreadableKeys()
   private var newlyUnreadable: [UnreadableKey] = []
@@ -41,7 +41,7 @@ struct WatchCache: Sendable {
   private let limits: Limits
   private var informer = Informer(KeyCollection.registry.prefix)
   /// Loads the changes before the initial list. Nil once they are loaded.
-  private var past: BackfillReader?
+  private var past: WatchHistoryLoader?
   /// The JSON subtrees that the cached objects share.
   private let subtrees = Guarded(SharedSubtrees.forAPIObjects)
   /// Nil once the initial list is complete.
@@ -50,9 +50,9 @@ struct WatchCache: Sendable {
   enum Action: Sendable {
     /// The caller must read this range from the store, and decode the previous page. There is no
     /// page at the start of a list or during a relist.
-    case list(RangeRequest, ListedPage?)
+    case list(RangeRequest, UndecodedListPage?)
     /// The caller must decode the last page of the initial list.
-    case decodeObjects(ListedPage)
+    case decodeObjects(UndecodedListPage)
     /// A list is complete, and the caller must start the store watch at its revision.
     case listed(Update)
     case changed(Update)
@@ -70,7 +70,7 @@ struct WatchCache: Sendable {
   init(limits: Limits = Limits(), crashContext: CrashContext = CrashContext()) {
     self.crashContext = crashContext
     self.limits = limits
-    window = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
+    window = RecentChangeBuffer(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
     informer.accumulatesPages = false
   }
 
@@ -124,10 +124,10 @@ struct WatchCache: Sendable {
       // These objects are in key order, like the store's list.
       let known = view.objects(in: .registry)
       unreadable = UnreadableKeys()
-      return .listed(restartWindow(apply(Informer.changes(found, against: known))))
+      return .listed(resetRecentChanges(apply(Informer.changes(found, against: known))))
     case .changed(let changes):
       let applied = apply(changes)
-      for change in applied { if let past = PastChange(change) { window.append(past) } }
+      for change in applied { if let past = CachedObjectChange(change) { window.append(past) } }
       return .changed(Update(changes: applied))
     case .requestProgress(let watch): return .requestProgress(watch)
     case .pause: return nil
@@ -135,36 +135,36 @@ struct WatchCache: Sendable {
   }
 
   /// Returns nil until the initial list is complete.
-  mutating func addPage(_ page: PageObjects) -> Update? {
+  mutating func addPage(_ page: DecodedListPage) -> Update? {
     initialList?.add(page)
     guard let first = initialList, first.isComplete else { return nil }
     initialList = nil
     informer.accumulatesPages = true
     view = first.view
     for entry in first.unreadable { recordUnreadable(entry) }
-    return restartWindow(first.changes)
+    return resetRecentChanges(first.changes)
   }
 
-  private mutating func restartWindow(_ changes: [ObjectChange]) -> Update {
+  private mutating func resetRecentChanges(_ changes: [ObjectChange]) -> Update {
     window.restart(at: informer.revision)
     return Update(changes: changes, isRelist: true)
   }
 
-  mutating func fillLabelIndex() { labels.indexNextSlice(from: view) }
+  mutating func fillLabelIndex() { labels.indexNextBatch(from: view) }
 
   /// Records that a request is waiting for this revision, which the store has reached.
   mutating func requestRevision(_ revision: Int64) { informer.requireRevision(revision) }
 
   // MARK: - Past changes
 
-  /// Whether `BackfillReader` is still running. A watch from a revision older than the retained
+  /// Whether `WatchHistoryLoader` is still running. A watch from a revision older than the retained
   /// changes must then wait.
   var isBackfilling: Bool { past != nil }
 
   /// Prepares to load the changes that preceded the list that has just finished.
   mutating func prepareBackfill() {
-    let empty = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
-    past = BackfillReader(upTo: window.startRevision, view, into: empty)
+    let empty = RecentChangeBuffer(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
+    past = WatchHistoryLoader(upTo: window.startRevision, view, into: empty)
   }
 
   /// Starts loading the changes before the cache's revision. Returns nil if there are none.

@@ -136,7 +136,7 @@ struct ConversionWebhookCall: Sendable {
 extension ConversionWebhookCall {
   /// Creates a call that converts stored objects to the version `custom`.
   init(
-    _ states: [ObjectState], to custom: CustomKindVersion, in view: ClusterView, seed: UInt64
+    _ states: [ObjectAtRevision], to custom: CustomKindVersion, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) {
     var random = PRNG(seed: seed)
     try self.init(
@@ -145,11 +145,11 @@ extension ConversionWebhookCall {
   }
 
   /// Returns the original objects, each with its converted value.
-  func convertedStates(_ originals: [ObjectState], in shellResponse: ShellResponse)
-    throws(APIStatus) -> [ObjectState]
+  func convertedStates(_ originals: [ObjectAtRevision], in shellResponse: ShellResponse)
+    throws(APIStatus) -> [ObjectAtRevision]
   {
     zip(originals, try convertedObjects(in: shellResponse)).map { state, object in
-      ObjectState(state.key, object.bytes, revision: state.revision)
+      ObjectAtRevision(state.key, object.bytes, revision: state.revision)
     }
   }
 }

@@ -53,7 +53,7 @@ enum CustomResourceHandler {
 }
 
 /// The state of a request for a custom resource or a CRD while it waits.
-struct CustomResourceProgress: Sendable {
+struct CustomResourceRequestState: Sendable {
   var reading: PendingRead?
   /// The conversion of the stored object that a write modifies. `json` is nil while it is pending.
   var current: (revision: Int64, conversion: ConversionWebhookCall, json: JSONObject?)?
@@ -74,15 +74,15 @@ extension APICore {
 }
 
 extension RequestState {
-  mutating func resolveCustomResource(in types: APITypes) {
+  mutating func resolveCustomResource(in types: APIResourceRegistry) {
     guard let requested = info.resource else { return }
     let found = types.resource(
       group: requested.group, version: requested.version, plural: requested.plural)
     if found !== requested.resource { resolved = RequestInfo(info, resource: found) }
   }
 
-  mutating func updateCustomProgress(_ change: (inout CustomResourceProgress) -> Void) {
-    var progress = custom.take() ?? CustomResourceProgress()
+  mutating func updateCustomResourceState(_ change: (inout CustomResourceRequestState) -> Void) {
+    var progress = custom.take() ?? CustomResourceRequestState()
     change(&progress)
     custom = progress
   }

@@ -6,9 +6,9 @@ import Schemas
 /// A get or a list that has its objects, and waits until a webhook has converted them.
 struct PendingRead: Sendable {
   let custom: CustomKindVersion
-  var states: [ObjectState]
+  var states: [ObjectAtRevision]
   /// Builds the response from the converted objects.
-  let finish: @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
+  let finish: @Sendable ([ObjectAtRevision]) throws(APIStatus) -> HandlerAction
   /// The objects before this index are already in the requested version or are being converted.
   var next = 0
   /// The call in flight, and the indexes of the objects that it converts.
@@ -18,9 +18,9 @@ struct PendingRead: Sendable {
 extension ReadHandler {
   /// Responds with `finish` once every object is converted to the version of `custom`.
   static func respondAfterConversion(
-    _ states: [ObjectState], to custom: CustomKindVersion, _ exchange: inout RequestState,
+    _ states: [ObjectAtRevision], to custom: CustomKindVersion, _ exchange: inout RequestState,
     _ serving: ServerContext,
-    finish: @escaping @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
+    finish: @escaping @Sendable ([ObjectAtRevision]) throws(APIStatus) -> HandlerAction
   ) throws(APIStatus) -> HandlerAction {
     try convertNextBatch(
       PendingRead(custom: custom, states: states, finish: finish), &exchange, serving)
@@ -65,7 +65,7 @@ extension ReadHandler {
       seed: exchange.id.number &+ UInt64(serving.instant.nanoseconds))
     read.inFlight = (indexes, conversion)
     let pending = read
-    exchange.updateCustomProgress { $0.reading = pending }
+    exchange.updateCustomResourceState { $0.reading = pending }
     return .callShell(conversion.shellRequest)
   }
 }

@@ -8,23 +8,23 @@ struct WatchConversions: Sendable {
   private let custom: CustomKindVersion
   /// The converted values, by stored value.
   private var converted: [Bytes: Bytes] = [:]
-  private var inFlight: (states: [ObjectState], conversion: ConversionWebhookCall)?
+  private var inFlight: (states: [ObjectAtRevision], conversion: ConversionWebhookCall)?
 
   /// The next objects or changes of a watch, as many as fit in one webhook call.
   struct Batch {
     private(set) var count = 0
-    fileprivate var states: [ObjectState] = []
+    fileprivate var states: [ObjectAtRevision] = []
     private var bytes = 0
 
-    init(_ objects: ArraySlice<StoredObject>, _ scope: ObjectScope) {
+    init(_ objects: ArraySlice<StoredObject>, _ scope: ListWatchScope) {
       for object in objects {
         guard !isFull else { break }
         count += 1
-        if scope.selector.matches(object), let state = ObjectState(object) { add(state) }
+        if scope.selector.matches(object), let state = ObjectAtRevision(object) { add(state) }
       }
     }
 
-    init(_ changes: some Sequence<PastChange>, _ scope: ObjectScope) {
+    init(_ changes: some Sequence<CachedObjectChange>, _ scope: ListWatchScope) {
       for change in changes {
         guard !isFull else { break }
         count += 1
@@ -35,7 +35,7 @@ struct WatchConversions: Sendable {
         // A selector on custom fields must be matched against both the old and the new object, so
         // both are converted. Otherwise only the one that is sent is converted.
         for version in scope.selector.fields.hasCustomFields ? versions[...] : versions.prefix(1) {
-          add(ObjectState(change.key, version.value, revision: change.revision))
+          add(ObjectAtRevision(change.key, version.value, revision: change.revision))
         }
       }
     }
@@ -44,7 +44,7 @@ struct WatchConversions: Sendable {
       states.count >= ConversionWebhookCall.objectsMax || bytes >= ConversionWebhookCall.bytesMax
     }
 
-    private mutating func add(_ state: ObjectState) {
+    private mutating func add(_ state: ObjectAtRevision) {
       states.append(state)
       bytes += state.value.count
     }
@@ -81,7 +81,8 @@ struct WatchConversions: Sendable {
   }
 
   /// Returns an object of the last batch, converted to the watch's API version.
-  func convertedState(_ state: ObjectState) -> ObjectState {
-    converted[state.value].map { ObjectState(state.key, $0, revision: state.revision) } ?? state
+  func convertedState(_ state: ObjectAtRevision) -> ObjectAtRevision {
+    converted[state.value].map { ObjectAtRevision(state.key, $0, revision: state.revision) }
+      ?? state
   }
 }

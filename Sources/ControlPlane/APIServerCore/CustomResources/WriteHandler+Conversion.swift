@@ -25,7 +25,7 @@ extension WriteHandler {
       } catch {
         return .respond(error.response)
       }
-      do throws(Rejection) {
+      do throws(WriteRejection) {
         let changesSpec = exchange.info.resource?.subresource.isEmpty == true
         try TransactionValidator.validateWrites(
           commit.transaction, in: serving.view, changesSpec: changesSpec)
@@ -46,7 +46,7 @@ extension WriteHandler {
       [written.json], to: custom.storageAPIVersion, by: custom.definition, in: serving.view,
       random: &context.random)
     let warnings = exchange.warnings
-    exchange.updateCustomProgress {
+    exchange.updateCustomResourceState {
       ($0.storing, $0.warnings) = ((commit, written.key, conversion), warnings)
     }
     return .callShell(conversion.shellRequest)
@@ -56,30 +56,33 @@ extension WriteHandler {
 extension WriteRequest {
   /// Converts `current` to the version in the request path. Returns an action if that needs a
   /// webhook call or the call has failed.
-  mutating func convertCurrent(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
+  mutating func convertStoredObject(_ exchange: inout RequestState) throws(APIStatus)
+    -> HandlerAction?
+  {
     guard let custom = target.kind.custom, !target.name.isEmpty, let stored = current else {
       return nil
     }
     guard custom.needsWebhook(from: stored.json["apiVersion"]?.string) else {
-      convertedCurrent = stored.retyped(as: target.kind, custom.servedForm(stored.json))
+      convertedCurrent = stored.withKindAndContent(as: target.kind, custom.servedForm(stored.json))
       return nil
     }
     if var known = exchange.custom?.current, known.revision == stored.modRevision {
       if let shellResponse = exchange.shellResponse(to: known.conversion.shellRequest) {
         do throws(APIStatus) {
-          known.json = custom.converted(try known.conversion.convertedObjects(in: shellResponse)[0])
+          known.json = custom.convertedToThisVersion(
+            try known.conversion.convertedObjects(in: shellResponse)[0])
         } catch {
           return .respond(error.response)
         }
         exchange.custom?.current = known
       }
-      convertedCurrent = known.json.map { stored.retyped(as: target.kind, $0) }
+      convertedCurrent = known.json.map { stored.withKindAndContent(as: target.kind, $0) }
       if convertedCurrent != nil { return nil }
     }
     let conversion = try ConversionWebhookCall(
       [custom.normalizedFromStorage(stored.json)], to: custom.apiVersion, by: custom.definition,
       in: serving.view, random: &context.random)
-    exchange.updateCustomProgress { $0.current = (stored.modRevision, conversion, nil) }
+    exchange.updateCustomResourceState { $0.current = (stored.modRevision, conversion, nil) }
     return .callShell(conversion.shellRequest)
   }
 }

@@ -33,7 +33,7 @@ extension WriteHandler {
       let name = commit.transaction.writtenObjects.first?.key.name
     else { return verdict }
     let warnings = exchange.warnings
-    exchange.updateCustomProgress {
+    exchange.updateCustomResourceState {
       ($0.definition, $0.warnings) = ((name, makeResponse), warnings)
     }
     commit.then = .rerunHandler

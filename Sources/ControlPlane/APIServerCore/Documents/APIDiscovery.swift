@@ -8,12 +8,12 @@ import Schemas
 /// APIVersions, APIGroupList, APIGroup, APIResourceList).
 enum APIDiscovery {
   /// Returns nil if the path is not a discovery path.
-  static func response(_ exchange: RequestState, _ types: APITypes) -> APIResponse? {
+  static func response(_ exchange: RequestState, _ types: APIResourceRegistry) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.first == "api" || parts.first == "apis" else { return nil }
     let catalog = DiscoveryCatalog.cached(types)
     let isCore = parts[0] == "api"
-    let found: Document?
+    let found: DocumentWithETag?
     switch (isCore, parts.count) {
     case (_, 1):
       if let version = AggregatedDiscoveryVersion.acceptedVersions(exchange.request.fields).first
@@ -32,7 +32,7 @@ enum APIDiscovery {
   }
 
   private static func documentResponse(
-    _ document: Document, _ contentType: String, _ exchange: RequestState
+    _ document: DocumentWithETag, _ contentType: String, _ exchange: RequestState
   ) -> APIResponse {
     exchange.conditionalResponse(contentType, tag: document.tag, caching: "public") {
       document.body
@@ -54,7 +54,7 @@ extension RequestState {
 }
 
 /// A response body with its ETag.
-struct Document: Sendable {
+struct DocumentWithETag: Sendable {
   let body: Bytes
   /// The ETag (RFC 9110 §8.8.3).
   let tag: Bytes
@@ -99,17 +99,17 @@ final class DiscoveryCatalog: Sendable {
 
   /// Built-in groups come first. The first version of each group is the preferred one.
   let groups: [Group]
-  fileprivate let list: LazilyComputed<Document>
-  fileprivate let aggregated: [AggregatedDiscoveryVersion: LazilyComputed<Document>]
-  fileprivate let group: [String: LazilyComputed<Document>]
+  fileprivate let list: LazilyComputed<DocumentWithETag>
+  fileprivate let aggregated: [AggregatedDiscoveryVersion: LazilyComputed<DocumentWithETag>]
+  fileprivate let group: [String: LazilyComputed<DocumentWithETag>]
   /// The resource lists by `<group>/<version>`, or `/v1` for the core group.
-  fileprivate let resources: [String: LazilyComputed<Document>]
+  fileprivate let resources: [String: LazilyComputed<DocumentWithETag>]
 
-  static func cached(_ types: APITypes) -> DiscoveryCatalog {
+  static func cached(_ types: APIResourceRegistry) -> DiscoveryCatalog {
     types.cachedDerivedValue(DiscoveryCatalog.init)
   }
 
-  private init(_ types: APITypes) {
+  private init(_ types: APIResourceRegistry) {
     let custom = types.table.resources.filter(\.kind.isCustom)
     let table = ResourceTable(GroupVersion.all.flatMap(\.resources) + custom)
     groups = GroupVersion.versions(in: table).grouped(by: \.group).map { versions in
@@ -162,7 +162,7 @@ private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
   }
 
   /// The document of the core group, which no CRD can extend.
-  var core: Document? { Self.cores[self] }
+  var core: DocumentWithETag? { Self.cores[self] }
 
   private static let cores = Dictionary(
     uniqueKeysWithValues: allCases.map {
@@ -188,7 +188,7 @@ private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
     }
   }
 
-  func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> Document {
+  func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> DocumentWithETag {
     let items = groups.map { group -> JSONValue in
       [
         "metadata": group.name.isEmpty
@@ -196,7 +196,7 @@ private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
         "versions": .array(group.versions.map(Self.versionEntry)),
       ]
     }
-    return Document([
+    return DocumentWithETag([
       "kind": "APIGroupDiscoveryList", "apiVersion": .string("apidiscovery.k8s.io/\(rawValue)"),
       "metadata": .object(JSONObject()), "items": .array(items),
     ])
@@ -251,28 +251,28 @@ enum KindReferenceParser {
 // MARK: - Plain
 
 private enum LegacyDiscovery {
-  static let versions = Document([
+  static let versions = DocumentWithETag([
     "kind": "APIVersions", "versions": ["v1"],
     // With an empty address, clients keep using the one that they know.
     "serverAddressByClientCIDRs": [["clientCIDR": "0.0.0.0/0", "serverAddress": ""]],
   ])
 
-  static func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> Document {
-    Document([
+  static func groupListDocument(_ groups: [DiscoveryCatalog.Group]) -> DocumentWithETag {
+    DocumentWithETag([
       "kind": "APIGroupList", "apiVersion": "v1", "groups": .array(groups.map(groupEntry)),
     ])
   }
 
-  static func groupDocument(_ group: DiscoveryCatalog.Group) -> Document {
+  static func groupDocument(_ group: DiscoveryCatalog.Group) -> DocumentWithETag {
     var object = JSONObject([
       .init(name: "kind", value: "APIGroup"), .init(name: "apiVersion", value: "v1"),
     ])
     for member in groupEntry(group).object?.members ?? [] { object[member.name] = member.value }
-    return Document(.object(object))
+    return DocumentWithETag(.object(object))
   }
 
-  static func resourceListDocument(_ version: GroupVersion) -> Document {
-    Document([
+  static func resourceListDocument(_ version: GroupVersion) -> DocumentWithETag {
+    DocumentWithETag([
       "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": .string(version.name),
       "resources": .array(version.resources.flatMap(resourceEntries)),
     ])

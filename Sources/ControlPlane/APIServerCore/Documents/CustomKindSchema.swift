@@ -103,7 +103,7 @@ struct CustomKindSchema {
       object["properties"] = .object(properties)
     }
     if schemas.version == .v2 {
-      relaxForV2(&object, schema)
+      removeTypesUnsupportedByV2(&object, schema)
     } else if schema["x-kubernetes-int-or-string"] == true, object["anyOf"] == nil {
       object["anyOf"] = [["type": "integer"], ["type": "string"]]
     }
@@ -112,7 +112,7 @@ struct CustomKindSchema {
 
   /// kubectl validates with OpenAPI v2, which cannot express null or unknown fields. Such values
   /// are published without a type, so that kubectl leaves their validation to the server.
-  private func relaxForV2(_ object: inout JSONObject, _ schema: JSONObject) {
+  private func removeTypesUnsupportedByV2(_ object: inout JSONObject, _ schema: JSONObject) {
     if schema["nullable"] == true || schema["x-kubernetes-preserve-unknown-fields"] == true {
       for keyword in ["items", "properties"] { object[keyword] = nil }
       if schema["nullable"] == true || object["type"] == "object" { object["type"] = nil }

@@ -35,7 +35,7 @@ enum HealthHandler {
     if let check = checks.first(where: { $0.name == name }) {
       return .respond(singleCheckResponse(name, check.isHealthy ? nil : "not finished"))
     }
-    if storeChecks(of: endpoint).contains(name) { return checkStore(name, &exchange) }
+    if storeCheckNames(of: endpoint).contains(name) { return checkStore(name, &exchange) }
     guard let requiredObjects = hooks[name] else { return nil }
     guard serving.isReady, requiredObjects.allSatisfy({ serving.view[$0] != nil }) else {
       return exchange.isFresh || !serving.isReady
@@ -47,11 +47,11 @@ enum HealthHandler {
   static var checkPaths: [String] {
     ["healthz", "livez", "readyz"].flatMap { endpoint in
       let names = (checks(of: endpoint, isSynced: true) ?? []).map(\.name)
-      return (names + storeChecks(of: endpoint) + hooks.keys).map { "/\(endpoint)/\($0)" }
+      return (names + storeCheckNames(of: endpoint) + hooks.keys).map { "/\(endpoint)/\($0)" }
     }
   }
 
-  private static func storeChecks(of endpoint: String) -> [String] {
+  private static func storeCheckNames(of endpoint: String) -> [String] {
     endpoint == "readyz" ? ["etcd", "etcd-readiness"] : ["etcd"]
   }
 

@@ -73,7 +73,7 @@ struct OpenAPIPaths: Sendable {
         verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
     }
     if !parameters.isEmpty {
-      object["parameters"] = .array(parameters.map { convertedParameter($0) })
+      object["parameters"] = .array(parameters.map { parameterForOpenAPIVersion($0) })
     }
     return object
   }
@@ -96,11 +96,12 @@ struct OpenAPIPaths: Sendable {
     if let parameters = subresource.flatMap(Self.connectionParameters) {
       object["x-kubernetes-action"] = "connect"
       object["parameters"] = .array(
-        parameters.map { convertedParameter(Self.queryParameter($0, $1)) })
+        parameters.map { parameterForOpenAPIVersion(Self.queryParameter($0, $1)) })
       object["responses"] = ["200": ["description": "OK"], "401": ["description": "Unauthorized"]]
       return .object(object)
     }
-    object["parameters"] = .array(Self.optionParameters(verb).map { convertedParameter($0) })
+    object["parameters"] = .array(
+      Self.optionParameters(verb).map { parameterForOpenAPIVersion($0) })
     if kind.isCustom { object["description"] = .string(Self.summary(verb, kind, subresource)) }
     let status = OpenAPISchemas.definitionName("meta.v1.Status")
     let type = schemaName(kindText, kind) ?? status
@@ -273,7 +274,7 @@ struct OpenAPIPaths: Sendable {
   }
 
   /// Converts a parameter to this OpenAPI version. In v3, the type is nested in a schema.
-  private func convertedParameter(_ value: JSONValue) -> JSONValue {
+  private func parameterForOpenAPIVersion(_ value: JSONValue) -> JSONValue {
     var object = value.object ?? JSONObject()
     if schemas.version == .v3, let type = object["type"] {
       object["type"] = nil

@@ -14,7 +14,9 @@ enum OpenAPIV2Handler {
   private static let protobufType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
   /// Returns nil for any other path.
-  static func response(_ exchange: RequestState, _ types: APITypes = APITypes()) -> APIResponse? {
+  static func response(
+    _ exchange: RequestState, _ types: APIResourceRegistry = APIResourceRegistry()
+  ) -> APIResponse? {
     guard exchange.info.target.parts == ["openapi", "v2"] else { return nil }
     for clause in AcceptClause.clauses(exchange.request.fields) {
       if clause.acceptsSubtype("json") {
@@ -31,7 +33,8 @@ enum OpenAPIV2Handler {
   }
 
   private static func makeResponse(
-    _ form: OpenAPIPart.Format, _ type: String, _ exchange: RequestState, _ types: APITypes
+    _ form: OpenAPIFragment.Format, _ type: String, _ exchange: RequestState,
+    _ types: APIResourceRegistry
   ) -> APIResponse {
     let own = form == .v2 ? json : protobuf
     let custom = types.customGroups.flatMap(types.definitions)
@@ -41,14 +44,18 @@ enum OpenAPIV2Handler {
     }
   }
 
-  private static func document(_ parts: [OpenAPIPart], _ form: OpenAPIPart.Format) -> Bytes {
-    OpenAPIPart.document(parts, form, title: "Kubernetes", version: "v\(KubernetesVersion.short)")
+  private static func document(_ parts: [OpenAPIFragment], _ form: OpenAPIFragment.Format) -> Bytes
+  {
+    OpenAPIFragment.document(
+      parts, form, title: "Kubernetes", version: "v\(KubernetesVersion.short)")
   }
 
   private static let json = builtInPart(.v2)
   private static let protobuf = builtInPart(.v2Protobuf)
 
-  private static func builtInPart(_ form: OpenAPIPart.Format) -> (part: OpenAPIPart, hash: String) {
+  private static func builtInPart(_ form: OpenAPIFragment.Format) -> (
+    part: OpenAPIFragment, hash: String
+  ) {
     var paths = JSONObject()
     var names: [String] = []
     for version in GroupVersion.published {
@@ -56,7 +63,7 @@ enum OpenAPIV2Handler {
       for path in own.paths.members { paths[path.name] = path.value }
       names += own.types
     }
-    let part = OpenAPIPart(paths: paths, schemas: OpenAPIPart.schemas(of: names, .v2), form)
+    let part = OpenAPIFragment(paths: paths, schemas: OpenAPIFragment.schemas(of: names, .v2), form)
     return (part, Hex.zeroPadded(UInt64(CRC32C.checksum(document([part], form)))))
   }
 }

@@ -7,7 +7,9 @@ import Schemas
 /// OpenAPI 3 by group and version, generated from the schema and the table of resources.
 enum OpenAPIV3Handler {
   /// Returns nil if the path is not an OpenAPI v3 path.
-  static func response(_ exchange: RequestState, _ types: APITypes = APITypes()) -> APIResponse? {
+  static func response(
+    _ exchange: RequestState, _ types: APIResourceRegistry = APIResourceRegistry()
+  ) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
     if parts.count == 2 {
@@ -34,7 +36,7 @@ enum OpenAPIV3Handler {
   }
 
   /// Returns the `hash` parameter of a document's URL, which changes with the document's content.
-  private static func hash(of document: Document) -> String {
+  private static func hash(of document: DocumentWithETag) -> String {
     document.tag.text.filter { $0 != "\"" && $0 != "-" }
   }
 
@@ -55,11 +57,11 @@ enum OpenAPIV3Handler {
   }
 
   /// The documents by their path after `/openapi/v3/`, such as `api/v1` and `apis/apps/v1`.
-  private static let documents: [String: Document] = {
+  private static let documents: [String: DocumentWithETag] = {
     var texts: [String: String] = [:]
     return Dictionary(
       uniqueKeysWithValues: GroupVersion.published.map { version in
-        (path(of: version), Document(buildDocument(of: version, &texts)))
+        (path(of: version), DocumentWithETag(buildDocument(of: version, &texts)))
       })
   }()
 
@@ -90,18 +92,20 @@ enum OpenAPIV3Handler {
 
   // MARK: - Custom kinds
 
-  private static func definitions(in group: String, serving version: String, _ types: APITypes)
+  private static func definitions(
+    in group: String, serving version: String, _ types: APIResourceRegistry
+  )
     -> [CustomResource]
   {
     types.definitions(in: group).filter { $0.published.contains { $0.kind.version == version } }
   }
 
   private static func buildDocument(of custom: [CustomResource], version: String) -> Bytes {
-    let form = OpenAPIPart.Format.v3(version: version)
+    let form = OpenAPIFragment.Format.v3(version: version)
     let isScaled = custom.contains {
       $0.definition.versions.contains { $0.name == version && $0.scale != nil }
     }
-    return OpenAPIPart.document(
+    return OpenAPIFragment.document(
       custom.map { $0.openAPIPart(form) } + [isScaled ? metaAndScale : meta], form,
       title: "Kubernetes CRD Swagger", version: "v0.1.0")
   }
@@ -110,17 +114,18 @@ enum OpenAPIV3Handler {
   private static let metaAndScale = sharedTypesPart(["autoscaling.v1.Scale"])
 
   /// Returns the part with the built-in types that custom kinds refer to.
-  private static func sharedTypesPart(_ more: [String]) -> OpenAPIPart {
+  private static func sharedTypesPart(_ more: [String]) -> OpenAPIFragment {
     let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
-    return OpenAPIPart(
-      paths: JSONObject(), schemas: OpenAPIPart.schemas(of: names + more, .v3), .v3(version: ""))
+    return OpenAPIFragment(
+      paths: JSONObject(), schemas: OpenAPIFragment.schemas(of: names + more, .v3), .v3(version: "")
+    )
   }
 
   /// The index of documents and their hashes. Building it generates no custom kind's document.
   private struct Index: Sendable {
-    let root: Document
+    let root: DocumentWithETag
 
-    init(_ types: APITypes) {
+    init(_ types: APIResourceRegistry) {
       var paths = JSONObject()
       func addDocument(_ path: String, hash: @autoclosure () -> String) {
         guard paths[path] == nil else { return }
@@ -136,7 +141,7 @@ enum OpenAPIV3Handler {
             hash: CustomResource.hash(of: definitions(in: group, serving: version, types)))
         }
       }
-      root = Document(["paths": .object(paths)])
+      root = DocumentWithETag(["paths": .object(paths)])
     }
   }
 }

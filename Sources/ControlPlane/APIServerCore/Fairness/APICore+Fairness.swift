@@ -22,19 +22,19 @@ extension APICore {
       }
     }
     guard Self.isExpensive(exchange) else { return true }
-    let claim = flows.chargeTarget(of: exchange.id)
+    let claim = flows.flowIdentity(of: exchange.id)
     guard sliceHolder.take() == exchange.id || sharing.isFree else {
       sharing.enqueue(exchange.id, claim)
       return false
     }
-    sharing.charge(Self.handlerCost + exchange.request.body.count >> 10, to: claim)
+    sharing.chargeCost(Self.handlerCost + exchange.request.body.count >> 10, to: claim)
     return true
   }
 
   /// Charges an expensive request for the size of its complete response.
   mutating func chargeResponseCost(_ response: APIResponse, of exchange: RequestState) {
     guard response.body.count > Self.lightBodyBytesMax, Self.isExpensive(exchange) else { return }
-    sharing.charge(response.body.count >> 10, to: flows.chargeTarget(of: exchange.id))
+    sharing.chargeCost(response.body.count >> 10, to: flows.flowIdentity(of: exchange.id))
   }
 
   private static func isExpensive(_ exchange: RequestState) -> Bool {
@@ -47,26 +47,26 @@ extension APICore {
   }
 
   /// Queues a partly scanned list request for its next time slice.
-  mutating func requeue(selecting selection: ListSelection, _ id: RequestID) {
+  mutating func requeue(selecting selection: IncrementalListScan, _ id: RequestID) {
     cache.labels.requestIndex(selection.scope, now: now.instant)
     exchanges[id]?.selection = selection
-    let claim = flows.chargeTarget(of: id)
+    let claim = flows.flowIdentity(of: id)
     sharing.enqueue(id, claim)
-    sharing.charge(FairWorkScheduler.sliceCost, to: claim)
+    sharing.chargeCost(FairWorkScheduler.sliceCost, to: claim)
   }
 
   /// Sends one slice of a list or of a watch's initial objects. The next slice queues behind other
   /// requests.
-  mutating func sendSlice(of id: RequestID) {
-    let claim = flows.chargeTarget(of: id)
-    if let effects = hub.sendInitialSlice(of: id, now, in: cache) {
-      sharing.charge(FairWorkScheduler.sliceCost, to: claim)
+  mutating func sendNextResponseBatch(of id: RequestID) {
+    let claim = flows.flowIdentity(of: id)
+    if let effects = hub.sendInitialObjectBatch(of: id, now, in: cache) {
+      sharing.chargeCost(FairWorkScheduler.sliceCost, to: claim)
       return emit(effects)
     }
     if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
-    guard let slice = lists.encodeNextSlice(id, &hub.messages) else { return }
+    guard let slice = lists.encodeNextBatch(id, &hub.messages) else { return }
     if slice.hasMore { sharing.enqueue(id, claim) }
-    sharing.charge(slice.cost, to: claim)
+    sharing.chargeCost(slice.cost, to: claim)
     emit(slice.effects)
   }
 
@@ -77,11 +77,11 @@ extension APICore {
       resumeQueuedWriters()
       if let id = rejectedByFlowControl.popFirst() ?? flows.removeNextTimedOut(now: now.instant) {
         if isAwaitingResponse(id) { respond(id, FlowControl.tooManyRequests) }
-      } else if let id = flows.seatNextRequest(now: now.instant) {
-        advanceRequest(id)
+      } else if let id = flows.dispatchNextRequest(now: now.instant) {
+        runRequestHandlers(id)
       } else if let id = sharing.nextRequest() {
         sliceHolder = id
-        if isAwaitingResponse(id) { advanceRequest(id) } else { sendSlice(of: id) }
+        if isAwaitingResponse(id) { runRequestHandlers(id) } else { sendNextResponseBatch(of: id) }
         sliceHolder = nil
       } else {
         return

@@ -13,21 +13,21 @@ struct FairWorkScheduler: Sendable {
   /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100
 
-  struct ChargeTarget: Hashable, Sendable {
+  struct FlowIdentity: Hashable, Sendable {
     let level: String
     /// The level's relative share of time slices, at least 1.
     let weight: Int
     let flow: UInt64
   }
 
-  private struct Level: Sendable {
+  private struct PriorityLevelQueue: Sendable {
     /// The virtual start time of the level's next piece of work (start-time fair queueing).
     var start: Double
     var order = Deque<UInt64>()
     var flows: [UInt64: Deque<RequestID>] = [:]
   }
 
-  private var levels: [String: Level] = [:]
+  private var levels: [String: PriorityLevelQueue] = [:]
   /// The virtual start time of the most recently dequeued work.
   private var virtualTime = 0.0
   private var waitingCount = 0
@@ -45,8 +45,8 @@ struct FairWorkScheduler: Sendable {
     if waitingCount == 0, !levels.isEmpty { (levels, virtualTime) = ([:], 0) }
   }
 
-  mutating func enqueue(_ id: RequestID, _ claim: ChargeTarget) {
-    var level = levels.removeValue(forKey: claim.level) ?? Level(start: virtualTime)
+  mutating func enqueue(_ id: RequestID, _ claim: FlowIdentity) {
+    var level = levels.removeValue(forKey: claim.level) ?? PriorityLevelQueue(start: virtualTime)
     level.start = max(level.start, virtualTime)
     if level.flows[claim.flow] == nil { level.order.append(claim.flow) }
     level.flows[claim.flow, default: Deque()].append(id)
@@ -73,7 +73,7 @@ struct FairWorkScheduler: Sendable {
     return id
   }
 
-  mutating func charge(_ cost: Int, to claim: ChargeTarget) {
+  mutating func chargeCost(_ cost: Int, to claim: FlowIdentity) {
     spent += cost
     levels[claim.level]?.start += Double(cost) / Double(claim.weight)
   }

@@ -58,8 +58,8 @@ struct FlowControl: Sendable {
 
   // MARK: - Cache changes
 
-  private static let schemaKind = Kind.stored(plural: "flowschemas")
-  private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")
+  private static let schemaKind = Kind.storedKind(plural: "flowschemas")
+  private static let levelKind = Kind.storedKind(plural: "prioritylevelconfigurations")
 
   mutating func apply(_ changes: [ObjectChange], in view: ClusterView) {
     guard let schemaKind = Self.schemaKind, let levelKind = Self.levelKind else {
@@ -143,7 +143,7 @@ struct FlowControl: Sendable {
 
   // MARK: - Requests
 
-  /// A queued request is later returned by `seatNextRequest` or `removeNextTimedOut`.
+  /// A queued request is later returned by `dispatchNextRequest` or `removeNextTimedOut`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> AdmissionResult {
@@ -170,7 +170,7 @@ struct FlowControl: Sendable {
   }
 
   /// Seats one queued request, if possible. A level's own seats are used before borrowed ones.
-  mutating func seatNextRequest(now: Instant) -> RequestID? {
+  mutating func dispatchNextRequest(now: Instant) -> RequestID? {
     guard waitingCount > 0 else { return nil }
     let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
     guard
@@ -210,7 +210,7 @@ struct FlowControl: Sendable {
 
   /// Ends a request. Returns the headers that report its classification to the client.
   @discardableResult
-  mutating func finish(_ id: RequestID) -> HeaderFields? {
+  mutating func finishRequest(_ id: RequestID) -> HeaderFields? {
     guard let ticket = tickets.removeValue(forKey: id) else { return nil }
     releaseSeatOrDequeue(id, ticket, .cancelled)
     return ticket.schema.fields
@@ -218,10 +218,10 @@ struct FlowControl: Sendable {
 
   func responseHeaders(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
 
-  func chargeTarget(of id: RequestID) -> FairWorkScheduler.ChargeTarget {
+  func flowIdentity(of id: RequestID) -> FairWorkScheduler.FlowIdentity {
     let ticket = tickets[id] ?? RequestEntry(schema: Self.catchAllSchema, flow: 0)
     let settings = levels[ticket.schema.level]?.settings
-    return FairWorkScheduler.ChargeTarget(
+    return FairWorkScheduler.FlowIdentity(
       level: ticket.schema.level,
       weight: settings?.isExempt == true
         ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1), flow: ticket.flow)
@@ -241,7 +241,7 @@ struct FlowControl: Sendable {
   private mutating func assignSeat(_ ticket: inout RequestEntry, after wait: Duration) {
     ticket.state = .seated
     levels[ticket.schema.level]?.usedSeats += 1
-    metrics[ticket.schema].recordSeated(after: wait)
+    metrics[ticket.schema].recordDispatched(after: wait)
   }
 
   private mutating func releaseSeatOrDequeue(

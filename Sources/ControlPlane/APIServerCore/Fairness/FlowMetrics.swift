@@ -34,7 +34,7 @@ struct FlowMetrics: Sendable {
     /// The number of waits in each bucket, not cumulative.
     fileprivate var waits = [Int](repeating: 0, count: FlowMetrics.bounds.count)
 
-    mutating func recordSeated(after wait: Duration) {
+    mutating func recordDispatched(after wait: Duration) {
       let seconds = Double(wait.nanoseconds) / 1e9
       seated += 1
       dispatched += 1

@@ -74,7 +74,7 @@ final class FlowSchema: Sendable {
   // MARK: - Matching
 
   func matches(_ user: UserInfo, _ info: RequestInfo) -> Bool {
-    rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
+    rules.contains { Self.matchesSubject($0, user) && Self.ruleMatches($0, info) }
   }
 
   /// Returns a hash that identifies the request's flow. Collisions are rare.
@@ -92,11 +92,12 @@ final class FlowSchema: Sendable {
       || rule.userPrefixes.contains { user.name.hasPrefix(bytes: $0) }
   }
 
-  private static func covers(_ rule: Rule, _ info: RequestInfo) -> Bool {
+  private static func ruleMatches(_ rule: Rule, _ info: RequestInfo) -> Bool {
     let verb = info.verb.rawValue
     guard let requested = info.resource else {
       return rule.paths.contains { verbs, paths in
-        containsOrWildcard(verbs, verb) && paths.contains { covers($0, info.target.path) }
+        containsOrWildcard(verbs, verb)
+          && paths.contains { pathPatternMatches($0, info.target.path) }
       }
     }
     return rule.resources.contains {
@@ -108,7 +109,7 @@ final class FlowSchema: Sendable {
   }
 
   /// A pattern covers its own path and all below it.
-  private static func covers(_ pattern: String, _ path: String) -> Bool {
+  private static func pathPatternMatches(_ pattern: String, _ path: String) -> Bool {
     if pattern == "*" || pattern == path { return true }
     let prefix = pattern.hasSuffix("*") ? String(pattern.dropLast()) : pattern
     return path.hasPrefix(prefix.hasSuffix(bytes: "/") ? prefix : prefix + "/")

@@ -12,7 +12,7 @@ import Registry
 ///     GET /apis/history.keelson.dev/v1/gonepods
 ///     GET /apis/history.keelson.dev/v1/namespaces/<namespace>/gonepods[/<name>]
 enum DeletedPodSearch {
-  static func serves(_ requested: RequestInfo.ResourceRequest) -> Bool {
+  static func handlesResource(_ requested: RequestInfo.ResourceRequest) -> Bool {
     requested.group == DeletedPodQuery.group && requested.version == "v1"
       && requested.plural == "gonepods"
   }
@@ -87,12 +87,13 @@ enum DeletedPodSearch {
     return PodLocator.agentAddress(of: node) != nil && !runtime.hasPrefix("hollow")
   }
 
-  private static func agentRequest(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest?
+  private static func agentRequest(to node: StoredObject, _ query: DeletedPodQuery)
+    -> NodeAgentRequest?
   {
     guard node.node?.isReady == true, let (address, port) = PodLocator.agentAddress(of: node) else {
       return nil
     }
-    return AgentRequest(
+    return NodeAgentRequest(
       node: node.meta.name, address: address, port: port, method: "GET", target: query.agentTarget)
   }
 

@@ -33,6 +33,6 @@ enum NodeProxy {
       throw .badRequest("a node's proxy can reach only the kubelet API, on port \(port)")
     }
     return .forward(
-      AgentRequest(node: node, address: address, port: port, method: "GET", target: "/\(path)"))
+      NodeAgentRequest(node: node, address: address, port: port, method: "GET", target: "/\(path)"))
   }
 }

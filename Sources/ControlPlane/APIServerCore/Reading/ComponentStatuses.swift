@@ -41,17 +41,18 @@ enum ComponentStatuses {
       return .read(request)
     }
     let states = components.map { $0.object(kind) }.filter(options.selector.matches)
-      .compactMap(ObjectState.init)
+      .compactMap(ObjectAtRevision.init)
     guard isList else {
       guard let state = states.first(where: { $0.key.name == requested.name }) else {
         return .respond(Self.notFound(requested.name).response)
       }
       return .respond(representation.response(.ok, state, as: kind, now: serving.now))
     }
-    let scope = ObjectScope(kind, namespace: nil, options.selector)
+    let scope = ListWatchScope(kind, namespace: nil, options.selector)
     return .list(
       ListStream(
-        ListPlan(scope: scope, representation: representation, limit: 0), .states(states[...]),
+        ListParameters(scope: scope, representation: representation, limit: 0),
+        .states(states[...]),
         ListMetadata(revision: 0), now: serving.now))
   }
 

@@ -76,7 +76,7 @@ struct FieldSelector: Equatable, Sendable {
 
   /// Whether the terms on custom fields match. An object that still needs webhook conversion counts
   /// as matching, and is checked again afterwards.
-  func matchesCustomFields(_ state: ObjectState) -> Bool {
+  func matchesCustomFields(_ state: ObjectAtRevision) -> Bool {
     guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
     let json = state.json(as: custom)
     return terms.allSatisfy { term in
@@ -198,7 +198,7 @@ struct ObjectSelector: Equatable, Sendable {
     guard let key = object.objectKey else { return false }
     if !labels.isEverything, !labels.matches(object.meta.labels) { return false }
     if fields.isEverything { return true }
-    if fields.hasCustomFields, ObjectState(object).map(fields.matchesCustomFields) != true {
+    if fields.hasCustomFields, ObjectAtRevision(object).map(fields.matchesCustomFields) != true {
       return false
     }
     let selectable = SelectableFields[key.kind]

@@ -27,11 +27,11 @@ enum HeartbeatLease {
       modRevision: object.modRevision, lease: object.lease)
   }
 
-  static func withRenewTime(_ state: ObjectState, in view: ClusterView, now: WallTime)
-    -> ObjectState
+  static func withRenewTime(_ state: ObjectAtRevision, in view: ClusterView, now: WallTime)
+    -> ObjectAtRevision
   {
     guard state.key.kind == .lease, let object = state.object else { return state }
-    return ObjectState(withRenewTime(object, in: view, now: now)) ?? state
+    return ObjectAtRevision(withRenewTime(object, in: view, now: now)) ?? state
   }
 
   static func withRenewTime(

@@ -9,7 +9,7 @@ import Schemas
 enum ListResponseItems: Sendable {
   case objects(ArraySlice<StoredObject>)
   /// Objects from the store, at an older revision.
-  case states(ArraySlice<ObjectState>)
+  case states(ArraySlice<ObjectAtRevision>)
 
   var count: Int {
     switch self {
@@ -18,12 +18,12 @@ enum ListResponseItems: Sendable {
     }
   }
 
-  mutating func popFirst() -> ObjectState? {
+  mutating func popFirst() -> ObjectAtRevision? {
     switch self {
     case .objects(var objects):
       let first = objects.popFirst()
       self = .objects(objects)
-      return first.flatMap(ObjectState.init)
+      return first.flatMap(ObjectAtRevision.init)
     case .states(var states):
       let first = states.popFirst()
       self = .states(states)
@@ -55,7 +55,8 @@ public struct ListStream: Sendable {
   var isHeadSent = false
   var warnings: [String] = []
 
-  init(_ plan: ListPlan, _ items: ListResponseItems, _ metadata: ListMetadata, now: WallTime) {
+  init(_ plan: ListParameters, _ items: ListResponseItems, _ metadata: ListMetadata, now: WallTime)
+  {
     representation = plan.representation
     kind = plan.scope.kind
     self.metadata = metadata
@@ -69,15 +70,15 @@ public struct ListStream: Sendable {
       }
   }
 
-  var states: [ObjectState] {
+  var states: [ObjectAtRevision] {
     switch items {
-    case .objects(let objects): objects.compactMap(ObjectState.init)
+    case .objects(let objects): objects.compactMap(ObjectAtRevision.init)
     case .states(let states): Array(states)
     }
   }
 
   /// Returns the list with different items. Call it only before anything is sent.
-  func replacingItems(_ states: [ObjectState]) -> ListStream {
+  func replacingItems(_ states: [ObjectAtRevision]) -> ListStream {
     var stream = self
     stream.items = .states(states[...])
     stream.rest = stream.items
@@ -241,7 +242,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func writeItem(_ state: ObjectState, _ buffer: inout ByteBuffer) {
+  private func writeItem(_ state: ObjectAtRevision, _ buffer: inout ByteBuffer) {
     switch layout {
     case .compact:
       if writtenCount > 0 { buffer.write(UInt8(ascii: ",")) }
@@ -255,7 +256,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func writeCompact(_ state: ObjectState, _ buffer: inout ByteBuffer) {
+  private func writeCompact(_ state: ObjectAtRevision, _ buffer: inout ByteBuffer) {
     if let table {
       table.writeRow(state, now: now, into: &buffer)
     } else {
@@ -263,7 +264,7 @@ public struct ListStream: Sendable {
     }
   }
 
-  private func itemJSON(_ state: ObjectState) -> JSONValue {
+  private func itemJSON(_ state: ObjectAtRevision) -> JSONValue {
     var buffer = ByteBuffer()
     writeCompact(state, &buffer)
     return JSONValue(written: buffer.take())

@@ -5,9 +5,9 @@ import Objects
 /// The list responses that are being streamed. `FairWorkScheduler` decides which gets the next
 /// slice.
 struct ListStreams: Sendable {
-  private var entries: [RequestID: Entry] = [:]
+  private var entries: [RequestID: StreamState] = [:]
 
-  private struct Entry: Sendable {
+  private struct StreamState: Sendable {
     var stream: ListStream
     var isCongested = false
     /// Whether the list was skipped because its client was slow, and must queue for a time slice
@@ -15,7 +15,7 @@ struct ListStreams: Sendable {
     var wasSkipped = false
   }
 
-  struct Slice: Sendable {
+  struct EncodedBatch: Sendable {
     var effects: [APICore.Effect] = []
     /// Whether the list queues for its next slice immediately.
     var hasMore: Bool
@@ -27,7 +27,9 @@ struct ListStreams: Sendable {
   func kind(of id: RequestID) -> Kind? { entries[id]?.stream.kind }
   func contains(_ id: RequestID) -> Bool { entries.keys.contains(id) }
 
-  mutating func open(_ id: RequestID, _ stream: ListStream) { entries[id] = Entry(stream: stream) }
+  mutating func open(_ id: RequestID, _ stream: ListStream) {
+    entries[id] = StreamState(stream: stream)
+  }
 
   mutating func close(_ id: RequestID) { entries[id] = nil }
 
@@ -42,13 +44,16 @@ struct ListStreams: Sendable {
 
   /// Encodes the list's next slice, unless its client has disconnected or is slow. A small list is
   /// sent as one response.
-  mutating func encodeNextSlice(_ id: RequestID, _ messages: inout ProtobufMessageCache) -> Slice? {
+  mutating func encodeNextBatch(_ id: RequestID, _ messages: inout ProtobufMessageCache)
+    -> EncodedBatch?
+  {
     guard entries[id]?.isCongested == false, var entry = entries.removeValue(forKey: id) else {
       entries[id]?.wasSkipped = true
       return nil
     }
     let chunk = entry.stream.nextChunk(&messages)
-    var slice = Slice(hasMore: !chunk.isLast, cost: max(1, chunk.cost, chunk.bytes.count >> 10))
+    var slice = EncodedBatch(
+      hasMore: !chunk.isLast, cost: max(1, chunk.cost, chunk.bytes.count >> 10))
     if chunk.isLast, !entry.stream.isHeadSent {
       slice.effects = [.respond(id, APIResponse(.ok, entry.stream.fields, body: chunk.bytes))]
     } else if !chunk.bytes.isEmpty {

@@ -32,7 +32,7 @@ struct ProtobufMessageCache: Sendable {
   private(set) var expiry: Instant?
 
   /// Returns an object's message, or nil if it has no protobuf form.
-  mutating func message(of state: ObjectState, as kind: Kind, _ format: ResponseFormat) -> (
+  mutating func message(of state: ObjectAtRevision, as kind: Kind, _ format: ResponseFormat) -> (
     bytes: Bytes, wasCached: Bool
   )? {
     let key = Key(object: state.key, apiVersion: format.objectType(of: kind).apiVersion)

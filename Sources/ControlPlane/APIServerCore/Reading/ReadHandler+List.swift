@@ -6,7 +6,7 @@ import Schemas
 
 /// The progress of a list that is read from the store at an old revision, page by page.
 struct ListProgress: Sendable {
-  var found: [ObjectState] = []
+  var found: [ObjectAtRevision] = []
   /// The first key of the next page.
   var from: Bytes
 }
@@ -14,10 +14,10 @@ struct ListProgress: Sendable {
 /// Serves lists from the cache, or from the store for an older revision.
 extension ReadHandler {
   static func handleList(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
+    _ scope: ListWatchScope, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let verdict = try listUnconverted(scope, options, &exchange, serving)
+    let verdict = try listWithoutConversion(scope, options, &exchange, serving)
     guard let custom = scope.kind.custom, custom.definition.webhook != nil,
       case .list(let stream) = verdict
     else { return verdict }
@@ -26,13 +26,14 @@ extension ReadHandler {
     }
   }
 
-  private static func listUnconverted(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
+  private static func listWithoutConversion(
+    _ scope: ListWatchScope, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let representation = try ResponseFormat(exchange, of: .list)
-    let list = ListPlan(scope: scope, representation: representation, limit: max(0, options.limit))
-    if let selection = exchange.selection.take() { return list.scanNextSlice(selection, serving) }
+    let list = ListParameters(
+      scope: scope, representation: representation, limit: max(0, options.limit))
+    if let selection = exchange.selection.take() { return list.scanNextBatch(selection, serving) }
     if !options.continueText.isEmpty {
       return try continueList(list, options, &exchange, serving)
     }
@@ -55,7 +56,7 @@ extension ReadHandler {
   }
 
   private static func continueList(
-    _ list: ListPlan, _ options: ListOptions, _ exchange: inout RequestState,
+    _ list: ListParameters, _ options: ListOptions, _ exchange: inout RequestState,
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     if case .at = options.revision {
@@ -74,15 +75,15 @@ extension ReadHandler {
 }
 
 /// The scope, format and limit of a list request.
-struct ListPlan: Sendable {
-  let scope: ObjectScope
+struct ListParameters: Sendable {
+  let scope: ListWatchScope
   let representation: ResponseFormat
   /// 0 means no limit.
   var limit: Int64
 
   private static let pageKeysMax: Int64 = 500
 
-  var unlimited: ListPlan {
+  var unlimited: ListParameters {
     var all = self
     all.limit = 0
     return all
@@ -100,14 +101,16 @@ struct ListPlan: Sendable {
       metadata.continueToken = continueToken(serving.revision, last: page.last?.objectKey)
       return streamItems(.objects(page), metadata, serving)
     }
-    return scanNextSlice(
-      ListSelection(scope, among: candidates, at: serving.revision, limit: limit), serving)
+    return scanNextBatch(
+      IncrementalListScan(scope, among: candidates, at: serving.revision, limit: limit), serving)
   }
 
-  fileprivate func scanNextSlice(_ selection: consuming ListSelection, _ serving: ServerContext)
+  fileprivate func scanNextBatch(
+    _ selection: consuming IncrementalListScan, _ serving: ServerContext
+  )
     -> HandlerAction
   {
-    selection.scanSlice()
+    selection.scanNextBatch()
     guard selection.isDone else { return .select(selection) }
     var metadata = ListMetadata(revision: selection.revision)
     if selection.hasMore {

@@ -38,7 +38,7 @@ enum ReadHandler {
           options.selector.fields = try options.selector.fields.restrictedToName(requested.name)
         }
       }
-      let scope = ObjectScope(
+      let scope = ListWatchScope(
         kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
       return isWatch
         ? try handleWatch(scope, options, &exchange, serving)
@@ -53,13 +53,13 @@ enum ReadHandler {
   static func handleGet(
     _ key: ObjectKey, as version: Kind, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
-    let aspect = try aspect(exchange.info)
+    let aspect = try requestedObjectPart(exchange.info)
     let representation =
       if let known = exchange.representation { known } else {
         try ResponseFormat(exchange, of: .object)
       }
     exchange.representation = representation
-    let state: ObjectState?
+    let state: ObjectAtRevision?
     switch try RequestedRevision(exchange.info.target["resourceVersion"] ?? "", isWatch: false) {
     case .latest:
       if case .range(let response)? = exchange.lastResult {
@@ -71,18 +71,18 @@ enum ReadHandler {
         exchange.waitsBriefly = true
         return .refresh
       } else if serving.isReady, let needed = exchange.storeRevision, serving.revision >= needed {
-        state = serving.view[key].flatMap(ObjectState.init)
+        state = serving.view[key].flatMap(ObjectAtRevision.init)
       } else {
         // The cache is behind, so read the object from the store.
         return .read(RangeRequest(key: StoreKey.object(key).bytes))
       }
     case .any:
       guard serving.isReady else { return .refresh }
-      state = serving.view[key].flatMap(ObjectState.init)
+      state = serving.view[key].flatMap(ObjectAtRevision.init)
       if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
     case .at(let revision):
       if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
-      state = serving.view[key].flatMap(ObjectState.init)
+      state = serving.view[key].flatMap(ObjectAtRevision.init)
       if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
     }
     guard let state else {
@@ -107,18 +107,18 @@ enum ReadHandler {
   }
 
   /// Returns what the path addresses: the object itself or a readable subresource.
-  private static func aspect(_ info: RequestInfo) throws(APIStatus) -> ObjectAspect {
+  private static func requestedObjectPart(_ info: RequestInfo) throws(APIStatus) -> ObjectPart {
     guard let name = info.resource?.subresource, !name.isEmpty else { return .mainResource }
     guard let verbs = ServedSubresources.verbs(of: name, below: info),
-      let aspect = ObjectAspect(rawValue: name)
+      let aspect = ObjectPart(rawValue: name)
     else { throw .noSuchPath }
     guard verbs.contains("get") else { throw .methodNotAllowed }
     return aspect
   }
 
   private static func responseState(
-    _ state: ObjectState, as aspect: ObjectAspect, _ serving: ServerContext
-  ) -> ObjectState {
+    _ state: ObjectAtRevision, as aspect: ObjectPart, _ serving: ServerContext
+  ) -> ObjectAtRevision {
     switch aspect {
     case .mainResource:
       return HeartbeatLease.withRenewTime(state, in: serving.view, now: serving.now)
@@ -126,17 +126,19 @@ enum ReadHandler {
     case .scale:
       guard let object = state.object else { return state }
       let scale = Scale.fromObject(object.json, state.key.kind)
-      return ObjectState(state.key, scale.bytes, revision: state.revision)
+      return ObjectAtRevision(state.key, scale.bytes, revision: state.revision)
     }
   }
 
   /// Decodes a stored value, unless the cache already has it. Throws 500 if it is unreadable.
   static func decodeState(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
-  ) throws(APIStatus) -> ObjectState? {
-    if let known = view[key], known.modRevision == value.modRevision { return ObjectState(known) }
+  ) throws(APIStatus) -> ObjectAtRevision? {
+    if let known = view[key], known.modRevision == value.modRevision {
+      return ObjectAtRevision(known)
+    }
     do throws(UndecodableObjectError) {
-      return ObjectState(try StoredObject(decoding: value, keepsText: true))
+      return ObjectAtRevision(try StoredObject(decoding: value, keepsText: true))
     } catch {
       throw .unreadable([UnreadableKey(value, error)])
     }

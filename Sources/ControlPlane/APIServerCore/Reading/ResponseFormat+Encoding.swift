@@ -14,7 +14,7 @@ extension ResponseFormat {
   /// Returns the response for a stored object. `kind` is in the requested version, and `now` is
   /// used for ages in tables.
   func response(
-    _ status: StatusCode, _ state: ObjectState, as kind: Kind, now: WallTime
+    _ status: StatusCode, _ state: ObjectAtRevision, as kind: Kind, now: WallTime
   ) -> APIResponse {
     if encoding == .protobuf, let message = protobufMessage(of: state, as: kind) {
       return APIResponse(status, encoding.fields, body: wrapInEnvelope(message, of: kind))
@@ -88,7 +88,7 @@ extension ResponseFormat {
   }
 
   /// Returns a stored object's protobuf message without an envelope, or nil if it has none.
-  func protobufMessage(of state: ObjectState, as kind: Kind) -> Bytes? {
+  func protobufMessage(of state: ObjectAtRevision, as kind: Kind) -> Bytes? {
     var buffer = ByteBuffer()
     write(state, as: kind, .standalone, into: &buffer)
     let type = objectType(of: kind)
@@ -102,7 +102,8 @@ extension ResponseFormat {
 
   /// Writes the compact JSON of a complete object or its metadata.
   func write(
-    _ state: ObjectState, as kind: Kind, _ position: ObjectPosition, into buffer: inout ByteBuffer
+    _ state: ObjectAtRevision, as kind: Kind, _ position: ObjectPosition,
+    into buffer: inout ByteBuffer
   ) {
     if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
     let isAsStored =
@@ -127,7 +128,7 @@ extension ResponseFormat {
   }
 
   fileprivate func writePartialMetadata(
-    _ state: ObjectState, _ text: StoredObjectJSON?, _ apiVersion: String,
+    _ state: ObjectAtRevision, _ text: StoredObjectJSON?, _ apiVersion: String,
     into buffer: inout ByteBuffer
   ) {
     let text = text ?? StoredObjectJSON(state.value)
@@ -207,9 +208,9 @@ struct TableDocument: Sendable {
   }
 
   /// Writes a row, without a leading comma.
-  func writeRow(_ state: ObjectState, now: WallTime, into buffer: inout ByteBuffer) {
+  func writeRow(_ state: ObjectAtRevision, now: WallTime, into buffer: inout ByteBuffer) {
     var object = state.object
-    if kind.isCustom { object = object?.retyped(as: kind, state.json(as: kind)) }
+    if kind.isCustom { object = object?.withKindAndContent(as: kind, state.json(as: kind)) }
     let cells = object.map { table.values(of: $0, now: now) } ?? []
     buffer.write("{\"cells\":")
     JSONValue.array(cells).write(into: &buffer)

@@ -56,7 +56,7 @@ public struct APIStatus: Error, Equatable, Sendable {
 
 extension APIStatus {
   /// Converts a registry rejection to the status that kube-apiserver returns.
-  public init(_ rejection: Rejection) {
+  public init(_ rejection: WriteRejection) {
     self.init(rejection.code, rejection.reason, rejection.message, Details(rejection))
   }
 
@@ -123,7 +123,7 @@ extension APIStatus {
 }
 
 extension APIStatus.Details {
-  init?(_ rejection: Rejection) {
+  init?(_ rejection: WriteRejection) {
     switch rejection {
     case .badRequest, .failed, .awaitsWebhooks, .awaitsConversion, .needsAPIServer: return nil
     case .denied(let denial):

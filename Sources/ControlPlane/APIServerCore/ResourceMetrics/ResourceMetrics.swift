@@ -56,13 +56,13 @@ enum ResourceMetrics {
   /// Returns a usage request for the agent on the node of each given pod or node. Skips nodes that
   /// are not ready or whose agent has no port.
   private static func agentRequests(of subjects: [StoredObject], in view: ClusterView)
-    -> [AgentRequest]
+    -> [NodeAgentRequest]
   {
     Set(subjects.map(nodeName)).sorted().compactMap { name in
       guard let node = view[ObjectKey(.node, name: name)], node.node?.isReady == true,
         let (address, port) = PodLocator.agentAddress(of: node)
       else { return nil }
-      return AgentRequest(
+      return NodeAgentRequest(
         node: name, address: address, port: port, method: "GET", target: "/usage/\(name)")
     }
   }

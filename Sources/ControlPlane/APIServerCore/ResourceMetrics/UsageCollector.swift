@@ -12,14 +12,14 @@ public import Objects
 public struct UsageCollector: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
     /// A request for usage. It results in exactly one `respond` effect.
-    case requested(RequestID, [AgentRequest])
-    case fetched(node: String, Outcome)
+    case requested(RequestID, [NodeAgentRequest])
+    case fetched(node: String, NodeFetchResult)
     case tick
   }
 
   public enum Effect: Hashable, Sendable {
     /// Queries an agent. The caller must send exactly one `fetched` event.
-    case fetch(AgentRequest)
+    case fetch(NodeAgentRequest)
     /// The usage by node, without the nodes that reported none.
     case respond(RequestID, [String: NodeUsage])
     /// Closes the connection to a node that has not been queried recently.
@@ -27,7 +27,7 @@ public struct UsageCollector: Core, Sendable {
     case wake(at: Instant)
   }
 
-  public enum Outcome: Hashable, Sendable {
+  public enum NodeFetchResult: Hashable, Sendable {
     case measured(NodeUsage)
     case failed
     case timedOut
@@ -53,8 +53,8 @@ public struct UsageCollector: Core, Sendable {
   /// A result is retained for at least this long, and at most twice as long.
   private static let retention = Duration.seconds(30)
 
-  private var outcomes: [String: (outcome: Outcome, at: Instant)] = [:]
-  private var queue = Deque<AgentRequest>()
+  private var outcomes: [String: (outcome: NodeFetchResult, at: Instant)] = [:]
+  private var queue = Deque<NodeAgentRequest>()
   /// The nodes that are in the queue or being fetched.
   private var pending: Set<String> = []
   /// The start time of each in-flight fetch.
@@ -88,9 +88,9 @@ public struct UsageCollector: Core, Sendable {
     if let due = waiters.map(\.deadline).min() ?? sweepDue { effects.append(.wake(at: due)) }
   }
 
-  private mutating func addWaiter(_ id: RequestID, _ agents: [AgentRequest], now: Instant) {
+  private mutating func addWaiter(_ id: RequestID, _ agents: [NodeAgentRequest], now: Instant) {
     var waiter = PendingUsageRequest(id: id, arrived: now, lastProgress: now)
-    var unresponsive: [(agent: AgentRequest, asked: Instant)] = []
+    var unresponsive: [(agent: NodeAgentRequest, asked: Instant)] = []
     for agent in agents {
       let known = outcomes[agent.node]
       // If the node does not respond in time, its previous result is better than none.
@@ -114,11 +114,11 @@ public struct UsageCollector: Core, Sendable {
     waiters.append(waiter)
   }
 
-  private mutating func enqueue(_ agent: AgentRequest) {
+  private mutating func enqueue(_ agent: NodeAgentRequest) {
     if pending.insert(agent.node).inserted { queue.append(agent) }
   }
 
-  private mutating func record(_ outcome: Outcome, of node: String, now: Instant) {
+  private mutating func record(_ outcome: NodeFetchResult, of node: String, now: Instant) {
     pending.remove(node)
     fetches[node] = nil
     outcomes[node] = (outcome, now)

@@ -46,7 +46,7 @@ enum PodConnectSubresource: String {
       of: node, for: "exec, attach or port-forward requests", in: serving.view)
     guard !request.fields.upgrades.isEmpty else { throw .badRequest("Upgrade request required") }
     return .forward(
-      AgentRequest(
+      NodeAgentRequest(
         node: node, address: agent.address, port: agent.port, method: request.method, target: target
       )
       .withHandshake(of: request))

@@ -30,7 +30,7 @@ enum PodLogHandler {
     }
     let agent = try PodLocator.agent(of: node, for: "logs", in: serving.view)
     return .forward(
-      AgentRequest(
+      NodeAgentRequest(
         node: node, address: agent.address, port: agent.port, method: "GET",
         target: "/containerLogs/\(pod.meta.namespace)/\(pod.meta.name)/\(container)"
           + options.query

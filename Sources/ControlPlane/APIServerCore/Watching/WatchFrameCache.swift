@@ -47,7 +47,7 @@ struct WatchEncoding: Hashable, Sendable {
 
   /// `columns` is true for the first frame of a table watch.
   func encodeEvent(
-    _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
+    _ type: WatchEventType, _ state: ObjectAtRevision, columns: Bool, now: WallTime
   ) -> Bytes {
     if representation.encoding == .protobuf {
       return encodeEvent(
@@ -170,8 +170,8 @@ struct WatchFrameCache: Sendable {
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
-  /// Returns an ID for the encoding, which is valid until `releaseStyle`.
-  mutating func styleID(of style: WatchEncoding) -> Int {
+  /// Returns an ID for the encoding, which is valid until `releaseEncodingID`.
+  mutating func acquireEncodingID(of style: WatchEncoding) -> Int {
     let styleID = styleIDs[style] ?? nextStyleID
     if styleID == nextStyleID { nextStyleID += 1 }
     styleIDs[style] = styleID
@@ -180,7 +180,7 @@ struct WatchFrameCache: Sendable {
   }
 
   /// Removes an encoding when its last watch ends, because it retains a custom kind's definition.
-  mutating func releaseStyle(_ styleID: Int) {
+  mutating func releaseEncodingID(_ styleID: Int) {
     styles[styleID]?.users -= 1
     guard let (style, users) = styles[styleID], users == 0 else { return }
     styles[styleID] = nil
@@ -195,7 +195,7 @@ struct WatchFrameCache: Sendable {
   /// Returns the frame of the change with this sequence number. `state` is the version of the
   /// object to send.
   mutating func frame(
-    _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectState, style: Int,
+    _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectAtRevision, style: Int,
     columns: Bool, now: WallTime
   ) -> Bytes {
     let key = Key(number: number, style: style, type: type, columns: columns)

@@ -4,7 +4,7 @@ import Objects
 /// Finds the watches that a change may affect, by kind, namespace and name.
 struct WatcherIndex: Sendable {
   /// Watch slots, sorted by request ID.
-  private struct SlotList: Sendable {
+  private struct SortedWatcherSlots: Sendable {
     private(set) var items: [(id: RequestID, slot: Int)] = []
 
     mutating func insert(_ id: RequestID, _ slot: Int) {
@@ -21,14 +21,15 @@ struct WatcherIndex: Sendable {
     var name = ""
   }
 
-  private var kinds: [Kind: [NamespaceAndName: SlotList]] = [:]
+  private var kinds: [Kind: [NamespaceAndName: SortedWatcherSlots]] = [:]
 
-  mutating func insert(_ id: RequestID, slot: Int, _ scope: ObjectScope) {
-    kinds[scope.kind, default: [:]][Self.namespaceAndName(scope), default: SlotList()].insert(
-      id, slot)
+  mutating func insert(_ id: RequestID, slot: Int, _ scope: ListWatchScope) {
+    kinds[scope.kind, default: [:]][Self.namespaceAndName(scope), default: SortedWatcherSlots()]
+      .insert(
+        id, slot)
   }
 
-  mutating func remove(_ id: RequestID, _ scope: ObjectScope) {
+  mutating func remove(_ id: RequestID, _ scope: ListWatchScope) {
     let names = Self.namespaceAndName(scope)
     kinds[scope.kind]?[names]?.remove(id)
     if kinds[scope.kind]?[names]?.items.isEmpty == true { kinds[scope.kind]?[names] = nil }
@@ -48,7 +49,7 @@ struct WatcherIndex: Sendable {
     return slots
   }
 
-  private static func namespaceAndName(_ scope: ObjectScope) -> NamespaceAndName {
+  private static func namespaceAndName(_ scope: ListWatchScope) -> NamespaceAndName {
     if let only = scope.singleKey {
       return NamespaceAndName(namespace: only.namespace, name: only.name)
     }

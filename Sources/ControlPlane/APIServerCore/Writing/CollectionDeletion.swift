@@ -61,8 +61,8 @@ extension WriteRequest {
       return .commit(PendingCommit(transaction, then: .rerunHandler))
     }
     let (kind, representation) = (target.served, representation)
-    let states = deletion.objects.compactMap(ObjectState.init)
-    let respond: @Sendable ([ObjectState]) -> HandlerAction = {
+    let states = deletion.objects.compactMap(ObjectAtRevision.init)
+    let respond: @Sendable ([ObjectAtRevision]) -> HandlerAction = {
       [revision = deletion.revision] states in
       .respond(representation.response(.ok, document: Self.listObject(states, kind, at: revision)))
     }
@@ -84,13 +84,13 @@ extension WriteRequest {
     if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
       try checkPreconditions(request, current)
     }
-    return try transaction([.delete(current, request.options(for: current))], manager: nil)
+    return try makeTransaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
   private func selectObjects(by target: APIRequestTarget) throws(APIStatus) -> CollectionDeletion {
     let options = try ListOptions(target, of: self.target.served, isWatch: false)
     let namespace = self.target.namespace
-    let scope = ObjectScope(
+    let scope = ListWatchScope(
       self.target.served, namespace: namespace.isEmpty ? nil : namespace, options.selector)
     let found = scope.candidates(in: serving.view, serving.labels).filter {
       scope.selector.matches($0)
@@ -110,7 +110,7 @@ extension WriteRequest {
     let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
     while !deletion.unfiltered.isEmpty {
       let batch = deletion.unfiltered.prefix(ConversionWebhookCall.objectsMax)
-      var states = batch.compactMap(ObjectState.init)
+      var states = batch.compactMap(ObjectAtRevision.init)
       let indexes = states.indices.filter { states[$0].needsWebhook(for: custom) }
       if !indexes.isEmpty {
         let toConvert = indexes.map { states[$0] }
@@ -141,7 +141,7 @@ extension WriteRequest {
     return nil
   }
 
-  private static func listObject(_ states: [ObjectState], _ kind: Kind, at revision: Int64)
+  private static func listObject(_ states: [ObjectAtRevision], _ kind: Kind, at revision: Int64)
     -> JSONObject
   {
     JSONObject([

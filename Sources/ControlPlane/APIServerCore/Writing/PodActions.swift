@@ -12,7 +12,7 @@ extension WriteRequest {
   /// Handles `pods/NAME/binding`, and `bindings`, which names the pod in its body.
   mutating func bindPod(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    let binding = try decodeAction(.bindingBody, &exchange, options)
+    let binding = try decodeBindingOrEviction(.bindingBody, &exchange, options)
     let uid = binding.metadata.uid
     if !uid.isEmpty, let current, uid != current.meta.uid {
       throw APIStatus(
@@ -37,13 +37,13 @@ extension WriteRequest {
       throw APIStatus(
         500, "", texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]")
     }
-    let transaction = try transaction(
+    let transaction = try makeTransaction(
       [.bind(pod: requireExistingObject(), node: node)], manager: fieldManager(options))
-    return commitAction(exchange, transaction, isDryRun: options.isDryRun)
+    return commitBindingOrEviction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
   /// Decodes a Binding or an Eviction, which must name the same pod as the path.
-  private func decodeAction(
+  private func decodeBindingOrEviction(
     _ kind: Kind, _ exchange: inout RequestState, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
     let reader = RequestBodyDecoder(kind: kind, validation: options.fieldValidation)
@@ -58,7 +58,7 @@ extension WriteRequest {
   }
 
   /// Commits the action and responds with a Status, because an action creates no object.
-  private func commitAction(
+  private func commitBindingOrEviction(
     _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool
   ) -> HandlerAction {
     let success: JSONValue = [
@@ -82,21 +82,22 @@ extension WriteRequest {
   /// Deletes a pod if its disruption budget allows it.
   mutating func evictPod(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    let eviction = try decodeAction(.eviction, &exchange, options)
+    let eviction = try decodeBindingOrEviction(.eviction, &exchange, options)
     let request = try DeleteRequest(MetaV1.DeleteOptions(value: eviction["deleteOptions"]))
     // A Txn cannot assert that a pod has no budget, so the cache must contain every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try requireExistingObject()
     try checkPreconditions(request, pod)
-    let step: Step
+    let step: WriteStep
     do throws(VoluntaryEviction.Failure) {
       step = try VoluntaryEviction.step(
         evicting: pod, request.options, in: serving.view, at: serving.now)
     } catch {
       throw Self.status(of: error)
     }
-    let transaction = try transaction(step.intents, guards: step.guards, manager: nil)
-    return commitAction(exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
+    let transaction = try makeTransaction(step.intents, guards: step.guards, manager: nil)
+    return commitBindingOrEviction(
+      exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
   }
 
   private static func status(of rejection: VoluntaryEviction.Failure) -> APIStatus {

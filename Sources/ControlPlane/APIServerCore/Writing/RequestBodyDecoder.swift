@@ -52,10 +52,11 @@ struct RequestBodyDecoder {
     case .protobuf: object = try decodeProtobuf(request.body)
     }
     if let custom = kind.custom {
-      return try validated(object, as: custom, found, request.body, isJSON: format == .json)
+      return try validateCustomObject(
+        object, as: custom, found, request.body, isJSON: format == .json)
     }
     try setTypeMeta(of: &object)
-    return try validated(object, found, text: format == .json ? request.body : nil)
+    return try validateBuiltInObject(object, found, text: format == .json ? request.body : nil)
   }
 
   // MARK: - Formats
@@ -160,7 +161,7 @@ struct RequestBodyDecoder {
   // MARK: - Fields
 
   /// `text` is the original body if it is JSON.
-  private func validated(
+  private func validateBuiltInObject(
     _ object: JSONObject, _ found: DuplicateFields, text: Bytes?
   ) throws(APIStatus) -> DecodedObject {
     guard let type = Schema.kubernetes.type(of: kind) else { throw .noSuchPath }
@@ -179,7 +180,7 @@ struct RequestBodyDecoder {
   }
 
   /// Validates a custom object, which must specify its own type. Its schema defines its fields.
-  private func validated(
+  private func validateCustomObject(
     _ object: JSONObject, as custom: CustomKindVersion, _ found: DuplicateFields, _ body: Bytes,
     isJSON: Bool
   ) throws(APIStatus) -> DecodedObject {
@@ -242,12 +243,12 @@ struct RequestBodyDecoder {
   private func unrecognizedObjectError(_ reason: String, _ body: Bytes) -> APIStatus {
     .badRequest(
       "the object provided is unrecognized (must be of type \(kind.name)): \(reason) "
-        + "(\(Self.summary(body)))")
+        + "(\(Self.truncatedBodyText(body)))")
   }
 
   private static let summaryMax = 30
 
-  private static func summary(_ body: Bytes) -> String {
+  private static func truncatedBodyText(_ body: Bytes) -> String {
     guard let first = body.array.first else { return "<empty>" }
     let shown = body.array.prefix(summaryMax)
     let rest = body.count > summaryMax ? " ..." : ""

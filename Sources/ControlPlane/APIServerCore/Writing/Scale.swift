@@ -17,15 +17,15 @@ enum Scale {
 
   /// Throws 500 if the custom object has no replicas field.
   static func scaleState(
-    of state: ObjectState, _ custom: CustomKindVersion, _ kind: Kind
-  ) throws(APIStatus) -> ObjectState {
+    of state: ObjectAtRevision, _ custom: CustomKindVersion, _ kind: Kind
+  ) throws(APIStatus) -> ObjectAtRevision {
     var object = state.json(as: custom)
     let path = specReplicasPath(kind)
     guard path.value(in: object) != nil else {
       throw .internalError("the spec replicas field \"\(path.text)\" does not exist")
     }
     object.metadata.resourceVersion = ""
-    return ObjectState(state.key, fromObject(object, kind).bytes, revision: state.revision)
+    return ObjectAtRevision(state.key, fromObject(object, kind).bytes, revision: state.revision)
   }
 
   static func fromObject(_ object: JSONObject, _ kind: Kind) -> JSONObject {
@@ -53,7 +53,7 @@ enum Scale {
 
   /// Returns the object with the Scale's replica count. The Scale's uid and resourceVersion become
   /// preconditions.
-  static func applied(
+  static func applyingReplicas(
     _ scale: JSONObject, to current: StoredObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0

@@ -7,7 +7,7 @@ enum UnsupportedFields {
   /// A path in a spec, where `[]` stands for each element of a list, and the effect of setting it.
   private typealias Row = (path: [Substring], effect: String)
 
-  private static func rows(_ paths: [String], _ effect: String) -> [Row] {
+  private static func fieldsWithEffect(_ paths: [String], _ effect: String) -> [Row] {
     paths.map { ($0.split(byte: "."), effect) }
   }
 
@@ -22,29 +22,30 @@ enum UnsupportedFields {
   /// The unsupported fields of a pod spec. `PodWarnings` covers the volume types that Kubernetes
   /// has also removed.
   private static let pod =
-    rows(
+    fieldsWithEffect(
       [
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "fc", "flexVolume",
         "gcePersistentDisk", "iscsi", "portworxVolume", "vsphereVolume",
       ].map { "volumes[].\($0)" }, blocksPod + "; use a CSI driver")
-    + rows(
+    + fieldsWithEffect(
       [
         "schedulingGroup", "volumes[].projected.sources[].clusterTrustBundle",
         "volumes[].projected.sources[].podCertificate",
       ], blocksPod)
-    + rows(
+    + fieldsWithEffect(
       contexts.map { $0 + ".windowsOptions" } + ["securityContext.seLinuxChangePolicy"]
         + claim.map { "volumes[].ephemeral.volumeClaimTemplate.spec.\($0)" }, ignored)
-    + rows(contexts.map { $0 + ".seLinuxOptions" }, "containers get no SELinux labels")
+    + fieldsWithEffect(contexts.map { $0 + ".seLinuxOptions" }, "containers get no SELinux labels")
 
   private static let byKind: [Kind: [Row]] = [
-    .persistentVolumeClaim: rows(claim, ignored),
-    .deviceClass: rows(["extendedResourceName"], ignored),
-    .csiDriver: rows(
+    .persistentVolumeClaim: fieldsWithEffect(claim, ignored),
+    .deviceClass: fieldsWithEffect(["extendedResourceName"], ignored),
+    .csiDriver: fieldsWithEffect(
       ["nodeAllocatableUpdatePeriodSeconds", "preventPodSchedulingIfMissing"], ignored),
-    .resourceSlice: rows(["devices[].nodeAllocatableResourceMappings"], ignored)
-      + rows(["devices[].allowMultipleAllocations"], "one claim at a time gets the whole device")
-      + rows(["devices[].bindingConditions"], "the device will not be allocated"),
+    .resourceSlice: fieldsWithEffect(["devices[].nodeAllocatableResourceMappings"], ignored)
+      + fieldsWithEffect(
+        ["devices[].allowMultipleAllocations"], "one claim at a time gets the whole device")
+      + fieldsWithEffect(["devices[].bindingConditions"], "the device will not be allocated"),
   ]
 
   static func warnings(inPod spec: JSONObject, at fieldPath: String) -> [String] {

@@ -19,7 +19,7 @@ extension WriteRequest {
         until: exchange.arrived.instant + ObjectRegistry.accountWait)
     }
     if options.isDryRun { object.metadata.resourceVersion = "" }
-    let transaction = try transaction(
+    let transaction = try makeTransaction(
       [createIntent(of: object, exchange)], manager: fieldManager(options))
     return try commitAndRespond(
       exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
@@ -49,7 +49,7 @@ extension WriteRequest {
   }
 
   mutating func handleUpdate(
-    _ exchange: inout RequestState, _ aspect: ObjectAspect = .mainResource
+    _ exchange: inout RequestState, _ aspect: ObjectPart = .mainResource
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
     var object = try decodeBody(&exchange, options, aspect)
@@ -64,8 +64,9 @@ extension WriteRequest {
     }
     try checkUID(metadata.uid, current.meta.uid)
     try checkResourceVersion(metadata.resourceVersion)
-    let transaction = try transaction(
-      [aspect.intent(from: current, to: object, target)], manager: fieldManager(options, aspect))
+    let transaction = try makeTransaction(
+      [aspect.writeIntent(from: current, to: object, target)],
+      manager: fieldManager(options, aspect))
     return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
@@ -79,7 +80,7 @@ extension WriteRequest {
     try checkMayCreate(exchange)
     var object = object
     object.metadata.resourceVersion = ""
-    let transaction = try transaction(
+    let transaction = try makeTransaction(
       [createIntent(of: object, exchange)], manager: fieldManager(options))
     return try commitAndRespond(
       exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
@@ -96,7 +97,7 @@ extension WriteRequest {
   // MARK: - Bodies
 
   func decodeBody(
-    _ exchange: inout RequestState, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
+    _ exchange: inout RequestState, _ options: WriteOptions, _ aspect: ObjectPart = .mainResource
   ) throws(APIStatus) -> JSONObject {
     let reader = RequestBodyDecoder(
       kind: aspect.bodyKind(target), validation: options.fieldValidation)

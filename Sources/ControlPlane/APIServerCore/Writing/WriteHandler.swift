@@ -38,7 +38,7 @@ enum WriteHandler {
   private static func dispatch(
     of write: inout WriteRequest, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction {
-    if let verdict = try write.convertCurrent(&exchange) { return verdict }
+    if let verdict = try write.convertStoredObject(&exchange) { return verdict }
     let subresource = exchange.info.resource?.subresource ?? ""
     let verdict =
       switch exchange.info.verb {
@@ -86,7 +86,7 @@ struct WriteRequest {
   var context: PlanContext
   /// The warnings for writes that the registry accepted. Rejected writes get none.
   private(set) var warnings: [String] = []
-  private(set) var pendingWebhook: Rejection?
+  private(set) var pendingWebhook: WriteRejection?
   /// Whether the client writes a Scale, which webhooks and policies then see.
   var admitsAsScale = false
 
@@ -103,14 +103,14 @@ struct WriteRequest {
   }
 
   /// Returns the registry's Txn for these intents, attributed to a field manager.
-  mutating func transaction(
-    _ intents: [WriteIntent], guards: [Guard] = [], manager: FieldManager?
+  mutating func makeTransaction(
+    _ intents: [WriteIntent], guards: [StepPrecondition] = [], manager: FieldManager?
   ) throws(APIStatus) -> ObjectTransaction {
     context.manager = manager
-    do throws(Rejection) {
-      let intents = admitsAsScale ? try admittedAsScale(intents) : intents
+    do throws(WriteRejection) {
+      let intents = admitsAsScale ? try admitAsScaleUpdate(intents) : intents
       let transaction = try WriteHandler.makeRegistry(serving.settings).transaction(
-        for: Step(intents, guards: guards), in: serving.view, context: &context)
+        for: WriteStep(intents, guards: guards), in: serving.view, context: &context)
       for intent in intents {
         warnings +=
           WriteWarnings.contentWarnings(of: intent) + AnnotationWarnings.warnings(of: intent)
@@ -127,7 +127,7 @@ struct WriteRequest {
   /// No-op writes and dry runs respond only from an up-to-date cache.
   func commitAndRespond(
     _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool,
-    _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok
+    _ aspect: ObjectPart = .mainResource, _ status: StatusCode = .ok
   ) throws(APIStatus) -> HandlerAction {
     let responder = WriteResponseBuilder(
       representation: representation, target: target, aspect: aspect, status: status,
@@ -161,8 +161,7 @@ struct WriteRequest {
     )
   }
 
-  func fieldManager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager
-  {
+  func fieldManager(_ options: WriteOptions, _ aspect: ObjectPart = .mainResource) -> FieldManager {
     FieldManager(
       name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)

@@ -9,12 +9,12 @@ import ReconcilerKit
 struct WriteResponseBuilder: Sendable {
   let representation: ResponseFormat
   let target: WriteTarget
-  let aspect: ObjectAspect
+  let aspect: ObjectPart
   let status: StatusCode
   let now: WallTime
 
   func response(_ object: StoredObject) -> APIResponse {
-    guard aspect != .scale, let state = ObjectState(object) else {
+    guard aspect != .scale, let state = ObjectAtRevision(object) else {
       return documentResponse(object.json, revision: object.modRevision)
     }
     return representation.response(status, state, as: target.served, now: now)
@@ -26,12 +26,12 @@ struct WriteResponseBuilder: Sendable {
       return documentResponse(written.json, revision: revision)
     }
     return representation.response(
-      status, ObjectState(written.key, written.value, revision: revision), as: target.served,
+      status, ObjectAtRevision(written.key, written.value, revision: revision), as: target.served,
       now: now)
   }
 
   private func documentResponse(_ json: JSONObject, revision: Int64) -> APIResponse {
-    var shown = aspect.clientView(json, target)
+    var shown = aspect.servedRepresentation(json, target)
     shown.metadata.resourceVersion = revision > 0 ? String(revision) : ""
     return representation.response(status, document: shown)
   }

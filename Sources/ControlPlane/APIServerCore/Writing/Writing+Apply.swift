@@ -8,7 +8,7 @@ import Schemas
 /// Server-side apply: a PATCH with the fields that a manager owns. It creates a missing object.
 extension WriteRequest {
   mutating func handleApply(
-    _ exchange: inout RequestState, _ aspect: ObjectAspect
+    _ exchange: inout RequestState, _ aspect: ObjectPart
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
     // Such an apply usually changes nothing, and that response needs a fresh view. Refreshing first
@@ -45,8 +45,8 @@ extension WriteRequest {
     let intent: WriteIntent =
       aspect == .scale
       ? .update(from: current, to: merged)
-      : try aspect.intent(from: current, to: merged, target)
-    let transaction = try transaction([intent], manager: manager)
+      : try aspect.writeIntent(from: current, to: merged, target)
+    let transaction = try makeTransaction([intent], manager: manager)
     return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
@@ -58,7 +58,7 @@ extension WriteRequest {
 
   /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
   /// drop such nulls while decoding the request; kube-apiserver validates them in an apply.
-  private func checkNulls(_ object: JSONObject, _ aspect: ObjectAspect) throws(APIStatus) {
+  private func checkNulls(_ object: JSONObject, _ aspect: ObjectPart) throws(APIStatus) {
     guard let version = target.kind.custom?.version else { return }
     let written = object.members.filter {
       !target.kind.hasStatus || ($0.name == "status") == (aspect == .status)
@@ -74,7 +74,7 @@ extension WriteRequest {
   }
 
   private mutating func createByApply(
-    _ exchange: RequestState, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
+    _ exchange: RequestState, _ options: WriteOptions, _ aspect: ObjectPart, _ object: JSONObject,
     _ manager: FieldManager
   ) throws(APIStatus) -> HandlerAction {
     guard aspect == .mainResource else {
@@ -92,7 +92,7 @@ extension WriteRequest {
     // A manifest that was saved from another cluster has that cluster's resourceVersion.
     var object = object
     object.metadata.resourceVersion = ""
-    let transaction = try transaction([createIntent(of: object, exchange)], manager: manager)
+    let transaction = try makeTransaction([createIntent(of: object, exchange)], manager: manager)
     return try commitAndRespond(
       exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }

@@ -10,7 +10,7 @@ extension WriteRequest {
     exchange.warnings = request.warnings(for: target.kind)
     let current = try requireExistingObject()
     try checkPreconditions(request, current)
-    let transaction = try transaction(
+    let transaction = try makeTransaction(
       [.delete(current, request.options(for: current))], manager: nil)
     guard case .delete? = transaction.writes.first, !Self.respondsWithObject(target.kind) else {
       return try commitAndRespond(exchange, transaction, isDryRun: request.isDryRun)

@@ -9,7 +9,7 @@ import Schemas
 /// The only preconditions are those in the patch.
 extension WriteRequest {
   mutating func handlePatch(
-    _ exchange: inout RequestState, _ aspect: ObjectAspect = .mainResource
+    _ exchange: inout RequestState, _ aspect: ObjectPart = .mainResource
   ) throws(APIStatus) -> HandlerAction {
     try RequestBodyDecoder.checkLength(exchange.request.body)
     if BodyFormat.mediaType(in: exchange.request.fields) == PatchBody.apply {
@@ -26,27 +26,29 @@ extension WriteRequest {
     let base = servedObject(current, aspect)
     let type = Schema.kubernetes.type(of: aspect.bodyKind(target))
     let patched = try patch.applied(to: base, type: type)
-    var desired = try normalized(patched, by: patch, aspect, options, &exchange)
+    var desired = try normalizePatchedObject(patched, by: patch, aspect, options, &exchange)
     try ensureNamespace(&desired)
     try checkName(desired)
-    let transaction = try transaction(
-      [aspect.intent(from: current, to: desired, target)], manager: fieldManager(options, aspect))
+    let transaction = try makeTransaction(
+      [aspect.writeIntent(from: current, to: desired, target)],
+      manager: fieldManager(options, aspect))
     return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
   /// Returns the object as a GET of the path would.
-  private func servedObject(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
+  private func servedObject(_ current: StoredObject, _ aspect: ObjectPart) -> JSONObject {
     var object = current.json
     object.metadata.resourceVersion = String(current.modRevision)
-    return aspect.clientView(object, target)
+    return aspect.servedRepresentation(object, target)
   }
 
   /// Throws 422 if the patch made the object invalid.
-  private func normalized(
-    _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
+  private func normalizePatchedObject(
+    _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectPart, _ options: WriteOptions,
     _ exchange: inout RequestState
   ) throws(APIStatus) -> JSONObject {
-    let (normalized, unknown) = try Self.normalized(patched, to: aspect.bodyKind(target), by: patch)
+    let (normalized, unknown) = try Self.normalizePatchedObject(
+      patched, to: aspect.bodyKind(target), by: patch)
     let strictErrors = patch.strictErrors + unknown
     switch options.fieldValidation {
     case .strict where !strictErrors.isEmpty:
@@ -60,7 +62,7 @@ extension WriteRequest {
   }
 
   /// Returns the object and its strict decoding errors.
-  private static func normalized(
+  private static func normalizePatchedObject(
     _ patched: JSONValue, to kind: Kind, by patch: PatchBody
   ) throws(APIStatus) -> (JSONObject, [String]) {
     if let object = patched.object, let custom = kind.custom {

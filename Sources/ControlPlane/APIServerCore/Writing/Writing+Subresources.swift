@@ -11,7 +11,7 @@ extension WriteRequest {
       throw .noSuchPath
     }
     guard verbs.contains(exchange.info.verb.rawValue) else { throw .methodNotAllowed }
-    if let aspect = ObjectAspect(rawValue: name) {
+    if let aspect = ObjectPart(rawValue: name) {
       switch exchange.info.verb {
       case .update: return try handleUpdate(&exchange, aspect)
       case .patch: return try handlePatch(&exchange, aspect)

@@ -18,15 +18,18 @@ public struct FieldChange: Hashable, Sendable {
   ]
 
   /// Returns the changes of the declared fields of a stored object.
-  public static func declaredChanges(from old: JSONObject, to new: JSONObject) -> [FieldChange] {
-    all(from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
+  public static func desiredStateChanges(from old: JSONObject, to new: JSONObject) -> [FieldChange]
+  {
+    allChanges(
+      from: HistoryContentFilter.desiredStateFields(old),
+      to: HistoryContentFilter.desiredStateFields(new))
   }
 
-  static func all(from old: JSONObject?, to new: JSONObject?) -> [FieldChange] {
+  static func allChanges(from old: JSONObject?, to new: JSONObject?) -> [FieldChange] {
     var changes: [FieldChange] = []
     func compare(_ old: JSONValue?, _ new: JSONValue?, at path: String) {
       guard old != new, !omitted.contains(path) else { return }
-      guard let fields = AlignedFields([old, new], at: path) else {
+      guard let fields = FieldsAcrossVersions([old, new], at: path) else {
         return changes.append(FieldChange(path: path, old: old, new: new))
       }
       for name in fields.names {

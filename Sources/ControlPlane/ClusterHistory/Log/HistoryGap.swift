@@ -61,7 +61,7 @@ struct HistoryGap: Hashable, Sendable {
 extension [HistoryGap] {
   /// Returns `horizon`, the gap at the start of the history, followed by the gaps that end after
   /// it.
-  func starting(with horizon: HistoryGap) -> [HistoryGap] {
+  func prependingInitialGap(with horizon: HistoryGap) -> [HistoryGap] {
     [horizon] + filter { $0.through > horizon.through }
   }
 }

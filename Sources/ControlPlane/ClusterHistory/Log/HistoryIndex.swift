@@ -11,7 +11,7 @@ struct HistoryIndex {
   }
 
   /// The metadata of one recorded version of an object.
-  struct Entry {
+  struct VersionEntry {
     let revision: Int64
     let time: WallTime
     var location: Location
@@ -27,10 +27,10 @@ struct HistoryIndex {
   struct IndexedObject {
     let key: Bytes
     fileprivate var last: Int32 = -1
-    fileprivate var digest: HistoryDigest?
+    fileprivate var digest: ObjectContentHashes?
   }
 
-  private(set) var entries: [Entry] = []
+  private(set) var entries: [VersionEntry] = []
   private(set) var objects: [IndexedObject] = []
   private var origins: [(encoded: Bytes, decoded: WriteOrigin)] = []
   private var objectNumbers: [Bytes: Int32] = [:]
@@ -38,28 +38,28 @@ struct HistoryIndex {
 
   // MARK: - Reading
 
-  func key(of entry: Entry) -> Bytes { objects[Int(entry.object)].key }
-  func origin(of entry: Entry) -> WriteOrigin { origins[Int(entry.origin)].decoded }
-  func previous(_ entry: Entry) -> Entry? { self[entry.previous] }
+  func key(of entry: VersionEntry) -> Bytes { objects[Int(entry.object)].key }
+  func origin(of entry: VersionEntry) -> WriteOrigin { origins[Int(entry.origin)].decoded }
+  func previousVersion(_ entry: VersionEntry) -> VersionEntry? { self[entry.previous] }
 
   /// Returns an object's last entry up to a revision.
-  func entry(of object: IndexedObject, at revision: Int64 = .max) -> Entry? {
+  func entry(of object: IndexedObject, at revision: Int64 = .max) -> VersionEntry? {
     var found = self[object.last]
-    while let later = found, later.revision > revision { found = previous(later) }
+    while let later = found, later.revision > revision { found = previousVersion(later) }
     return found
   }
 
-  func entry(of key: Bytes, at revision: Int64 = .max) -> Entry? {
+  func entry(of key: Bytes, at revision: Int64 = .max) -> VersionEntry? {
     objectNumbers[key].flatMap { entry(of: objects[Int($0)], at: revision) }
   }
 
   /// Returns an entry and the earlier ones of its object, newest first.
-  func versions(from entry: Entry?) -> some Sequence<Entry> {
-    sequence(state: entry) { next in exchange(&next, with: next.flatMap(previous)) }
+  func versions(from entry: VersionEntry?) -> some Sequence<VersionEntry> {
+    sequence(state: entry) { next in exchange(&next, with: next.flatMap(previousVersion)) }
   }
 
-  func entries(after start: Int64, through end: Int64) -> ArraySlice<Entry> {
-    entries[count(through: min(start, end))..<count(through: end)]
+  func entries(after start: Int64, through end: Int64) -> ArraySlice<VersionEntry> {
+    entries[entryCount(through: min(start, end))..<entryCount(through: end)]
   }
 
   /// Returns the revision of the last change up to a time; 0 if there is none.
@@ -68,14 +68,16 @@ struct HistoryIndex {
   }
 
   /// The cached digest of the last version of the entry's object.
-  subscript(digestOf entry: Entry) -> HistoryDigest? {
+  subscript(digestOf entry: VersionEntry) -> ObjectContentHashes? {
     get { objects[Int(entry.object)].digest }
     set { objects[Int(entry.object)].digest = newValue }
   }
 
-  private subscript(position: Int32) -> Entry? { position < 0 ? nil : entries[Int(position)] }
+  private subscript(position: Int32) -> VersionEntry? {
+    position < 0 ? nil : entries[Int(position)]
+  }
 
-  private func count(through revision: Int64) -> Int {
+  private func entryCount(through revision: Int64) -> Int {
     var (low, high) = (0, entries.count)
     while low < high {
       let middle = (low + high) / 2
@@ -87,9 +89,10 @@ struct HistoryIndex {
   // MARK: - Writing
 
   /// After a record that is older than the last, call `sort` before reading.
-  mutating func append(_ record: HistoryRecord, at location: Location, digest: HistoryDigest? = nil)
-  {
-    let entry = Entry(
+  mutating func append(
+    _ record: HistoryRecord, at location: Location, digest: ObjectContentHashes? = nil
+  ) {
+    let entry = VersionEntry(
       revision: record.revision, time: record.time, location: location,
       operation: record.operation, isObserved: record.isObserved)
     append(entry, key: record.key, origin: record.origin, digest: digest)
@@ -102,24 +105,26 @@ struct HistoryIndex {
 
   /// Restores the revision order, and drops the records that were added twice.
   mutating func sort() {
-    func sortKey(_ entry: Entry) -> (Int64, Int) { (entry.revision, entry.isObserved ? 1 : 0) }
+    func sortKey(_ entry: VersionEntry) -> (Int64, Int) {
+      (entry.revision, entry.isObserved ? 1 : 0)
+    }
     if zip(entries, entries.dropFirst()).contains(where: { sortKey($1) < sortKey($0) }) {
       rebuild(from: entries.sorted { sortKey($0) < sortKey($1) })
     }
     remove(
       entries.compactMap { entry in
-        previous(entry).flatMap { sortKey($0) == sortKey(entry) ? $0 : nil }
+        previousVersion(entry).flatMap { sortKey($0) == sortKey(entry) ? $0 : nil }
       })
   }
 
-  mutating func remove(_ removed: [Entry]) {
+  mutating func remove(_ removed: [VersionEntry]) {
     guard !removed.isEmpty else { return }
     var isRetained = [Bool](repeating: true, count: entries.count)
     for entry in removed { isRetained[Int(entry.position)] = false }
     rebuild(from: entries.lazy.filter { isRetained[Int($0.position)] })
   }
 
-  private mutating func rebuild(from retained: some Sequence<Entry>) {
+  private mutating func rebuild(from retained: some Sequence<VersionEntry>) {
     var rebuilt = HistoryIndex()
     rebuilt.entries.reserveCapacity(entries.count)
     for entry in retained {
@@ -130,7 +135,7 @@ struct HistoryIndex {
 
   /// New keys and origins are copied, because they are slices of large buffers.
   private mutating func append(
-    _ new: Entry, key: Bytes, origin: Bytes, digest: HistoryDigest? = nil
+    _ new: VersionEntry, key: Bytes, origin: Bytes, digest: ObjectContentHashes? = nil
   ) {
     var entry = new
     entry.position = Int32(entries.count)

@@ -12,7 +12,7 @@ extension HistoryLog {
     }
     var expired = old.flatMap(unneededEntries)
     var (common, horizons) = (manifest.commonGaps, manifest.horizons)
-    if let last = old.last { common = common.starting(with: initialGap(at: last)) }
+    if let last = old.last { common = common.prependingInitialGap(with: initialGap(at: last)) }
     let excess = manifest.bytesUsed - Self.totalBytes(of: expired) - bytesMax
     for (scope, entries) in excess > 0 ? oldestEntries(after: lastOld, freeing: excess) : [:] {
       expired += entries.flatMap(unneededEntries)
@@ -27,7 +27,7 @@ extension HistoryLog {
   /// Returns the records that can be removed when `entry` expires: the version that it replaced,
   /// and the entry itself if it is a removal.
   private func unneededEntries(after entry: Entry) -> [Entry] {
-    let replaced = index.previous(entry).flatMap { $0.operation == .remove ? nil : $0 }
+    let replaced = index.previousVersion(entry).flatMap { $0.operation == .remove ? nil : $0 }
     return [replaced, entry.operation == .remove ? entry : nil].compactMap(\.self)
   }
 

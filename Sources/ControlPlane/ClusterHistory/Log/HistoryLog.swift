@@ -5,7 +5,7 @@ import Base
 /// Nothing is durable before `commit`, so a crash returns to the last commit. After an error, the
 /// value must be dropped and the log opened again. Every call blocks.
 struct HistoryLog {
-  typealias Entry = HistoryIndex.Entry
+  typealias Entry = HistoryIndex.VersionEntry
   typealias Segment = HistoryManifest.Segment
 
   var manifest: HistoryManifest
@@ -32,7 +32,7 @@ struct HistoryLog {
     // The previous process may have died before its last manifest was durable.
     try perform([.syncDirectory(nil)])
     guard let text = try contents(of: HistoryManifest.path) else { return }
-    guard let found = HistoryManifest.decoded(text), found.keyName == manifest.keyName,
+    guard let found = HistoryManifest.decode(text), found.keyName == manifest.keyName,
       found.revision <= storeRevision
     else {
       let directory = FilePath("before-\(CRC32C.checksum(text))")
@@ -69,7 +69,9 @@ struct HistoryLog {
 
   // MARK: - Records
 
-  mutating func append(_ record: HistoryRecord, digest: HistoryDigest? = nil) throws(HistoryError) {
+  mutating func append(_ record: HistoryRecord, digest: ObjectContentHashes? = nil)
+    throws(HistoryError)
+  {
     if manifest.segments.last?.length ?? .max >= segmentBytes {
       try flush()
       manifest.segments.append(try createSegment())

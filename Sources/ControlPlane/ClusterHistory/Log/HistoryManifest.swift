@@ -46,14 +46,14 @@ struct HistoryManifest: Equatable, Sendable {
   var commonGaps: [HistoryGap] { horizons.isEmpty ? gaps : earlierGaps + gaps.dropFirst() }
 
   func gaps(in scope: String) -> [HistoryGap] {
-    horizons[scope].map(commonGaps.starting) ?? commonGaps
+    horizons[scope].map(commonGaps.prependingInitialGap) ?? commonGaps
   }
 
   mutating func setGaps(common: [HistoryGap], horizons own: [String: HistoryGap] = [:]) {
     let start = common.first { $0.after == 0 }?.through ?? 0
     horizons = own.filter { $0.value.through > start }
     let latest = horizons.values.max { ($0.through, $0.end) < ($1.through, $1.end) }
-    gaps = latest.map(common.starting) ?? common
+    gaps = latest.map(common.prependingInitialGap) ?? common
     earlierGaps = common.filter { $0.through <= latest?.through ?? 0 }
   }
 
@@ -77,7 +77,7 @@ struct HistoryManifest: Equatable, Sendable {
   }
 
   /// Returns nil for a file that is corrupted or has another format.
-  static func decoded(_ bytes: Bytes) -> HistoryManifest? {
+  static func decode(_ bytes: Bytes) -> HistoryManifest? {
     let line = bytes.prefix(bytes.firstOffset { $0 == UInt8(ascii: "\n") } ?? 0)
     guard bytes.dropFirst(line.count) == Bytes("\n\(CRC32C.checksum(line))\n"),
       let json = try? JSONValue(parsing: line), json["format"] == format,

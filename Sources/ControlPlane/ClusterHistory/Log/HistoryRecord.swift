@@ -65,7 +65,7 @@ struct HistoryRecord: Equatable, Sendable {
         operation: operation, isObserved: flags & observedBit != 0,
         revision: Int64(clamping: try content.readVarint()),
         time: WallTime(milliseconds: Int64(clamping: try content.readVarint())),
-        key: try content.readPrefixed(), origin: try content.readPrefixed(),
+        key: try content.readLengthPrefixed(), origin: try content.readLengthPrefixed(),
         body: try content.readBytes(content.remaining))
     } catch {
       return nil

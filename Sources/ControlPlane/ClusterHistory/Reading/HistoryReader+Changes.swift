@@ -10,14 +10,16 @@ extension HistoryReader {
 
   /// Returns the newest changes, newest first. If there are more, `next` is the value of `until`
   /// for the next page.
-  func changes() throws -> JSONValue {
+  func changesJSON() throws -> JSONValue {
     let since = try revisionParameter("since") ?? 0
     let until = try revisionParameter("until") ?? request.revision
     let limit = min(max(try integerParameter("limit") ?? 100, 1), 10_000)
     let user = request["user"].map { Bytes($0) }
     let includesControllers = request["controllers"] != "false"
     var candidates = AnySequence(index.entries(after: since, through: until).reversed())
-    if named != nil { candidates = AnySequence(index.versions(from: try namedObject().last)) }
+    if named != nil {
+      candidates = AnySequence(index.versions(from: try requireRequestedObject().last))
+    }
     var items: [JSONValue] = []
     var (oldest, next): (Int64, Int64?) = (until, nil)
     for entry in candidates where entry.revision <= until {
@@ -51,8 +53,8 @@ extension HistoryReader {
     case (.terminate, .remove): action = "removed"
     case (.terminate, .terminate), (.some, .update):
       let (old, new) = (try previous.map(storedObject) ?? JSONObject(), try storedObject(entry))
-      fields = FieldChange.declaredChanges(from: old, to: new)
-      if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.directory)) {
+      fields = FieldChange.desiredStateChanges(from: old, to: new)
+      if fields.isEmpty, HistoryContentFilter.isFinished(new, in: Bytes(key.kind.directory)) {
         action = "finished"
       }
     case (_, .terminate), (_, .remove): action = "deleted"

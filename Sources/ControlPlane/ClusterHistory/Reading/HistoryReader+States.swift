@@ -6,13 +6,13 @@ import Objects
 /// Earlier states, for `keelson get --at`, `keelson diff` and `keelson blame`.
 extension HistoryReader {
   /// Returns the selected objects at a point, without their status.
-  func objects() throws -> JSONValue {
+  func objectsAtRevisionJSON() throws -> JSONValue {
     guard let kind else { throw APIStatus.badRequest("specify a resource type") }
-    let revision = try knownRevisionParameter("at") ?? request.revision
+    let revision = try recordedRevisionParameter("at") ?? request.revision
     var entries: [Entry] = []
     if let named {
       guard let entry = version(of: StoreKey.object(named).bytes, at: revision) else {
-        _ = try namedObject()
+        _ = try requireRequestedObject()
         if let purge = purgeWarnings(after: revision).first {
           throw APIStatus(410, "Expired", purge)
         }
@@ -28,7 +28,7 @@ extension HistoryReader {
     let items = try entries.map { entry -> JSONValue in
       var json = key(of: entry).map(identityJSON) ?? JSONObject()
       addAttribution(&json, to: index.versions(from: entry).first { !isStatusUpdate($0) } ?? entry)
-      json["content"] = .object(try declaredFields(entry))
+      json["content"] = .object(try desiredStateFields(entry))
       return .object(json)
     }
     var warnings = named == nil ? purgeWarnings(after: revision) : []
@@ -39,12 +39,12 @@ extension HistoryReader {
   }
 
   /// Returns the differences between the states at two points.
-  func diff() throws -> JSONValue {
-    guard let from = try knownRevisionParameter("from") else {
+  func diffJSON() throws -> JSONValue {
+    guard let from = try recordedRevisionParameter("from") else {
       throw APIStatus.badRequest("specify from")
     }
-    let to = try knownRevisionParameter("to") ?? request.revision
-    if named != nil { _ = try namedObject() }
+    let to = try recordedRevisionParameter("to") ?? request.revision
+    if named != nil { _ = try requireRequestedObject() }
     var changed: [Bytes: ObjectKey] = [:]
     for entry in index.entries(after: min(from, to), through: max(from, to)) where isSelected(entry)
     {
@@ -54,8 +54,8 @@ extension HistoryReader {
       // Skip an object whose earlier state is unknown because it was purged.
       if purges[bytes].map(log.firstKnownRevision) ?? 0 > min(from, to) { return nil }
       let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
-      let fields = FieldChange.all(
-        from: try old.map(declaredFields), to: try new.map(declaredFields))
+      let fields = FieldChange.allChanges(
+        from: try old.map(desiredStateFields), to: try new.map(desiredStateFields))
       guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
       var json = identityJSON(of: key)
       json["action"] = old == nil ? "created" : new == nil ? "deleted" : "updated"
@@ -70,13 +70,13 @@ extension HistoryReader {
 
   /// Returns each field of the named object with the last change that set it.
   func lastChangePerField() throws -> JSONValue {
-    let (key, last) = try namedObject()
+    let (key, last) = try requireRequestedObject()
     guard last.operation != .remove else {
       throw APIStatus(
         404, "NotFound", "\(displayName(of: key)) was deleted; see its history instead")
     }
     func leafFields(_ entry: Entry) throws -> [FieldChange] {
-      FieldChange.all(from: nil, to: try declaredFields(entry))
+      FieldChange.allChanges(from: nil, to: try desiredStateFields(entry))
     }
     let fields = try leafFields(last)
     var (unresolved, authors, entry) = (Set(fields), [FieldChange: Entry](), last)

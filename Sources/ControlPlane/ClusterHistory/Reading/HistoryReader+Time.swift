@@ -20,7 +20,7 @@ extension HistoryReader {
 
   /// Returns the revision at the point in time that a parameter specifies. Throws 410 if the state
   /// at that point is unknown.
-  func knownRevisionParameter(_ parameter: String) throws -> Int64? {
+  func recordedRevisionParameter(_ parameter: String) throws -> Int64? {
     guard let (revision, gap) = try resolveRevisionAndGap(parameter) else { return nil }
     guard let gap else { return revision }
     throw APIStatus(

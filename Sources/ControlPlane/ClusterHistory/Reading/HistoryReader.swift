@@ -9,7 +9,7 @@ import Schemas
 
 /// Reads the history for one request: the selected objects that the user may read.
 final class HistoryReader {
-  typealias Entry = HistoryIndex.Entry
+  typealias Entry = HistoryIndex.VersionEntry
 
   let request: HistoryRequest
   let log: HistoryLog
@@ -53,7 +53,9 @@ final class HistoryReader {
     throws -> Kind
   {
     if let kind = request.view.types.table.resource(named: text)?.storedKind {
-      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.directory)) else { return kind }
+      guard HistoryContentFilter.unrecordedPlurals.contains(Bytes(kind.directory)) else {
+        return kind
+      }
       throw APIStatus.badRequest(
         "\(kind.plural) have no history, because users do not declare them")
     }
@@ -104,7 +106,7 @@ final class HistoryReader {
     // A removal that was detected by a list may be recorded long after the namespace was deleted,
     // so use the revision of the previous entry.
     let isMissing = entry.isObserved && entry.operation == .remove
-    return ((isMissing ? index.previous(entry) : nil) ?? entry).revision >= first
+    return ((isMissing ? index.previousVersion(entry) : nil) ?? entry).revision >= first
   }
 
   /// Returns the first revision from which the user may read the object's history. A RoleBinding
@@ -130,12 +132,12 @@ final class HistoryReader {
 
   /// Purging requires its own RBAC verb, because it hides what a user did.
   func keyToPurge() throws -> Bytes {
-    let (key, last) = try namedObject()
+    let (key, last) = try requireRequestedObject()
     try request.requirePermission(AccessAttributes("purge", key.kind, in: nil, name: key.name))
     return index.key(of: last)
   }
 
-  func namedObject() throws -> (key: ObjectKey, last: Entry) {
+  func requireRequestedObject() throws -> (key: ObjectKey, last: Entry) {
     guard let named else { throw APIStatus.badRequest("specify an object as KIND/NAME") }
     if let last = entry(of: named, at: request.revision) { return (named, last) }
     let reason =
@@ -152,7 +154,9 @@ final class HistoryReader {
 
   /// Returns the version that a change replaced, if the history has it.
   func versionReplaced(by entry: Entry) -> Entry? {
-    guard entry.operation != .create, let previous = index.previous(entry) else { return nil }
+    guard entry.operation != .create, let previous = index.previousVersion(entry) else {
+      return nil
+    }
     return previous.operation != .remove && mayRead(previous) ? previous : nil
   }
 
@@ -175,11 +179,11 @@ final class HistoryReader {
         "the request covers more than \(Self.responseBytesMax >> 20) MiB of objects; "
           + "select a namespace, a resource type or a shorter time")
     }
-    return DeclaredContent.object(in: try log.readValue(entry))
+    return HistoryContentFilter.object(in: try log.readValue(entry))
   }
 
-  func declaredFields(_ entry: Entry) throws -> JSONObject {
-    DeclaredContent.declaredFields(try storedObject(entry))
+  func desiredStateFields(_ entry: Entry) throws -> JSONObject {
+    HistoryContentFilter.desiredStateFields(try storedObject(entry))
   }
 
   // MARK: - Output
@@ -209,7 +213,7 @@ final class HistoryReader {
     json["revision"] = .number(entry.revision)
     json["time"] = .string(entry.time.rfc3339Micro)
     json["user"] = .string(origin.user.text)
-    json["client"] = .string(UndoTag.displayName(origin.client))
+    json["client"] = .string(UndoClientName.displayName(origin.client))
     json["isController"] = .bool(origin.isController)
     json["storeUser"] = .string(origin.storeUser.text)
   }

@@ -72,9 +72,9 @@ extension HistoryRecorder {
     }
     let reader = try HistoryReader(next.request, of: log, purges: shared.purges, now: now.wall)
     switch next.request.route {
-    case .changes: return APIResponse(json: try reader.changes())
-    case .objects: return APIResponse(json: try reader.objects())
-    case .diff: return APIResponse(json: try reader.diff())
+    case .changes: return APIResponse(json: try reader.changesJSON())
+    case .objects: return APIResponse(json: try reader.objectsAtRevisionJSON())
+    case .diff: return APIResponse(json: try reader.diffJSON())
     case .blame: return APIResponse(json: try reader.lastChangePerField())
     case .undo: return APIResponse(json: try UndoPlanner(reader).plan.json)
     case .purge:

@@ -40,9 +40,9 @@ struct BackfillPage {
     return buffer.take()
   }
 
-  static func decoded(_ bytes: Bytes) -> BackfillPage? {
+  static func decode(_ bytes: Bytes) -> BackfillPage? {
     var reader = ByteReader(bytes)
-    guard let header = try? JSONValue(parsing: reader.readPrefixed()),
+    guard let header = try? JSONValue(parsing: reader.readLengthPrefixed()),
       let key = header["key"]?.string, let gaps = HistoryGap.decodeList(header["gaps"]),
       let through = header["through"]?.int64
     else { return nil }
@@ -100,7 +100,7 @@ extension HistoryRecorder {
     case (.following, nil), (.copying, .some): break
     case (_, _): return
     }
-    guard let page = response.flatMap(BackfillPage.decoded), page.keyName == log?.manifest.keyName,
+    guard let page = response.flatMap(BackfillPage.decode), page.keyName == log?.manifest.keyName,
       let position = log?.manifest.gaps.firstIndex(where: attempt.gap.hasRange),
       let remaining = page.gaps(replacing: attempt.gap),
       attempt.remaining ?? remaining == remaining,

@@ -53,32 +53,32 @@ extension HistoryLog {
 
   private mutating func record(_ new: HistoryRecord, value: Bytes) throws(HistoryError) {
     var change = new
-    let collection = DeclaredContent.collection(of: change.key)
-    guard !DeclaredContent.unrecordedPlurals.contains(collection) else { return }
+    let collection = HistoryContentFilter.collection(of: change.key)
+    guard !HistoryContentFilter.unrecordedPlurals.contains(collection) else { return }
     let known = index.entry(of: change.key).flatMap { $0.operation == .remove ? nil : $0 }
     if known == nil,
       change.operation == .remove
-        || DeclaredContent.isManaged(value, in: collection) && !change.isPodCreationByUser
+        || HistoryContentFilter.isManaged(value, in: collection) && !change.isPodCreationByUser
     {
-      if collection == DeclaredContent.pods { try recordDeletion(ofManagedPod: change, value) }
+      if collection == HistoryContentFilter.pods { try recordDeletion(ofManagedPod: change, value) }
       return
     }
     guard change.operation != .remove else { return try append(change) }
-    var digest: HistoryDigest?
+    var digest: ObjectContentHashes?
     if change.operation == .update {
-      let text = HistoryDigest.contentHash(of: value, in: collection)
+      let text = ObjectContentHashes.contentHash(of: value, in: collection)
       let cached = known.flatMap { index[digestOf: $0] }
       // Do not skip an undo's write that changes only the field managers, because a later undo
       // needs them.
-      let isByUndo = UndoTag.parse(WriteOrigin(decoding: change.origin).client) != nil
+      let isByUndo = UndoClientName.parse(WriteOrigin(decoding: change.origin).client) != nil
       if cached?.text == text, !isByUndo { return }
-      let object = DeclaredContent.object(in: value)
-      digest = HistoryDigest(text: text, object, in: collection)
+      let object = HistoryContentFilter.object(in: value)
+      digest = ObjectContentHashes(text: text, object, in: collection)
       if let known {
         let before =
           if let cached { cached } else {
-            HistoryDigest(
-              text: 0, DeclaredContent.object(in: try self.readValue(known)), in: collection)
+            ObjectContentHashes(
+              text: 0, HistoryContentFilter.object(in: try self.readValue(known)), in: collection)
           }
         if before.content == digest?.content {
           guard known.operation.leavesActive,
@@ -109,7 +109,9 @@ extension HistoryLog {
 extension HistoryRecord {
   /// Whether a client created a pod. Such a pod is recorded, whichever owner it names.
   fileprivate var isPodCreationByUser: Bool {
-    guard operation == .create, DeclaredContent.collection(of: key) == DeclaredContent.pods else {
+    guard operation == .create,
+      HistoryContentFilter.collection(of: key) == HistoryContentFilter.pods
+    else {
       return false
     }
     let author = WriteOrigin(decoding: origin)

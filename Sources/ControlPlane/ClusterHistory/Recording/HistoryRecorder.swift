@@ -173,14 +173,14 @@ public struct HistoryRecorder {
     shared.reapplyPurges()
     guard log?.isCorrupted == true else { return startWatch() }
     logWarning("a file of the history is corrupted", "revision", "\(revision)")
-    requestListPage(at: revision, from: DeclaredContent.registry)
+    requestListPage(at: revision, from: HistoryContentFilter.registry)
   }
 
   mutating func startWatch() {
     stopWatch()
-    let watch = StoreWatchID(nextNumber())
+    let watch = StoreWatchID(nextSequenceNumber())
     var request = WatchCreateRequest(
-      prefix: DeclaredContent.registry, startRevision: (log?.manifest.revision ?? 0) + 1)
+      prefix: HistoryContentFilter.registry, startRevision: (log?.manifest.revision ?? 0) + 1)
     request.withOrigin = true
     effects.append(.store(.watch(watch, request)))
     (phase, progressDue) = (.following(watch), now.instant)
@@ -204,13 +204,13 @@ public struct HistoryRecorder {
       }
       if failure != nil { try log?.commit() }
       (failure, failureCount) = (nil, 0)
-    case .compacted(let oldest): requestListPage(at: oldest, from: DeclaredContent.registry)
+    case .compacted(let oldest): requestListPage(at: oldest, from: HistoryContentFilter.registry)
     case .ended(let status): handleFailure(StoreResult.rejected(status).failureReason)
     }
   }
 
   private mutating func requestListPage(at revision: Int64, from key: Bytes) {
-    var request = RangeRequest(prefix: DeclaredContent.registry)
+    var request = RangeRequest(prefix: HistoryContentFilter.registry)
     (request.key, request.revision, request.limit) = (key, revision, Informer.pageKeysMax)
     phase = .listing(callStore(.range(request)), revision: revision)
   }
@@ -249,12 +249,12 @@ public struct HistoryRecorder {
   }
 
   mutating func callStore(_ call: StoreCall) -> StoreCallID {
-    let id = StoreCallID(nextNumber())
+    let id = StoreCallID(nextSequenceNumber())
     effects.append(.store(.call(id, call)))
     return id
   }
 
-  mutating func nextNumber() -> UInt64 {
+  mutating func nextSequenceNumber() -> UInt64 {
     number += 1
     return number
   }

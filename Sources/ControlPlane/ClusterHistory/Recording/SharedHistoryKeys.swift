@@ -46,7 +46,7 @@ extension HistoryRecorder {
     switch next {
     case .list(let request): shared.listCall = callStore(.range(request))
     case .listed(let found):
-      let watch = StoreWatchID(nextNumber())
+      let watch = StoreWatchID(nextSequenceNumber())
       effects.append(.store(.watch(watch, shared.informer.startWatch(watch))))
       for stored in found { applySharedKey(stored) }
       if !found.contains(where: { $0.key == SharedHistoryKeys.secretKey }) { storeSecret() }

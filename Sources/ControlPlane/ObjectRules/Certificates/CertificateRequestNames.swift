@@ -58,7 +58,8 @@ public struct CertificateRequestNames: Hashable, Sendable {
     self.der = der
     do throws(Malformed) {
       // The parts are the version, the subject, the key and the attributes.
-      let parts = try DERElement.parseSequence(der).first?.members(of: DERElement.sequence) ?? []
+      let parts =
+        try DERElement.parseSequence(der).first?.childElements(of: DERElement.sequence) ?? []
       guard parts.count == 4 else { return nil }
       try read(subject: parts[1])
       try read(attributes: parts[3])
@@ -68,8 +69,8 @@ public struct CertificateRequestNames: Hashable, Sendable {
   }
 
   private mutating func read(subject name: DERElement) throws(Malformed) {
-    for group in try name.members(of: DERElement.sequence) {
-      for attribute in try group.members(of: DERElement.set) {
+    for group in try name.childElements(of: DERElement.sequence) {
+      for attribute in try group.childElements(of: DERElement.set) {
         let (type, value) = try attribute.identifierAndValue()
         guard type.dropLast() == [85, 4], Self.supportedAttributes.contains(type[2]) else {
           continue
@@ -83,11 +84,12 @@ public struct CertificateRequestNames: Hashable, Sendable {
   }
 
   private mutating func read(attributes: DERElement) throws(Malformed) {
-    for attribute in try attributes.members(of: 0xA0) {
+    for attribute in try attributes.childElements(of: 0xA0) {
       let (type, values) = try attribute.identifierAndValue()
-      guard type == Self.extensionRequest, let list = try values.members(of: DERElement.set).first
+      guard type == Self.extensionRequest,
+        let list = try values.childElements(of: DERElement.set).first
       else { continue }
-      for requested in try list.members(of: DERElement.sequence) {
+      for requested in try list.childElements(of: DERElement.sequence) {
         let (type, value) = try requested.identifierAndValue()
         if type == Self.subjectAltName { try read(alternativeNames: value) }
       }

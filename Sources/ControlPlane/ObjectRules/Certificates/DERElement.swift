@@ -16,18 +16,18 @@ struct DERElement {
   static func parseSequence(_ bytes: Bytes) throws(MalformedError) -> [DERElement] {
     let elements = try parseElements(bytes)
     guard elements.count == 1 else { throw MalformedError() }
-    return try elements[0].members(of: sequence)
+    return try elements[0].childElements(of: sequence)
   }
 
   /// Reads the elements within this one, which must have the tag.
-  func members(of expected: UInt8) throws(MalformedError) -> [DERElement] {
+  func childElements(of expected: UInt8) throws(MalformedError) -> [DERElement] {
     guard tag == expected else { throw MalformedError() }
     return try Self.parseElements(content)
   }
 
   /// Reads a SEQUENCE that begins with an object identifier and ends with a value.
   func identifierAndValue() throws(MalformedError) -> (type: [UInt8], value: DERElement) {
-    let members = try members(of: Self.sequence)
+    let members = try childElements(of: Self.sequence)
     guard members.count >= 2, members[0].tag == Self.identifier else { throw MalformedError() }
     return (members[0].content.array, members[members.count - 1])
   }

@@ -7,9 +7,9 @@ import JSON
 /// if the field's parent exists and the field is absent, null or an empty string. With the operator
 /// `~`, zero also counts as absent (for fields that are not pointers in Kubernetes' types).
 struct DefaultsTree: Sendable {
-  private var entries: [Entry] = []
+  private var entries: [FieldNode] = []
 
-  fileprivate struct Entry: Sendable {
+  fileprivate struct FieldNode: Sendable {
     let name: String
     let isList: Bool
     var value: JSONValue?
@@ -39,7 +39,7 @@ struct DefaultsTree: Sendable {
     let isList = first.hasSuffix("[]")
     let name = String(isList ? first.dropLast(2) : first)
     let position = entries.firstIndex { $0.name == name && $0.isList == isList } ?? entries.count
-    if position == entries.count { entries.append(Entry(name: name, isList: isList)) }
+    if position == entries.count { entries.append(FieldNode(name: name, isList: isList)) }
     if path.count == 1 {
       precondition(entries[position].value == nil, "two rows for one path")
       entries[position].value = value
@@ -89,7 +89,7 @@ struct DefaultsTree: Sendable {
   }
 }
 
-extension DefaultsTree.Entry {
+extension DefaultsTree.FieldNode {
   fileprivate func isAbsent(_ value: JSONValue?) -> Bool {
     switch value {
     case nil, .null: true

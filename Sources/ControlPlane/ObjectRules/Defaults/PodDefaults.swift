@@ -118,7 +118,7 @@ enum PodDefaults {
     for resources in requirements {
       for name in ["cpu", "memory"] {
         let (request, limit) = (
-          positive(resources.requests[name]), positive(resources.limits[name])
+          nilUnlessPositive(resources.requests[name]), nilUnlessPositive(resources.limits[name])
         )
         hasAny = hasAny || request != nil || limit != nil
         isGuaranteed = isGuaranteed && limit != nil && request == limit
@@ -128,7 +128,7 @@ enum PodDefaults {
   }
 
   /// Returns a positive quantity, or nil. Zero is the same as unset.
-  private static func positive(_ quantity: Quantity?) -> Quantity? {
+  private static func nilUnlessPositive(_ quantity: Quantity?) -> Quantity? {
     quantity.flatMap { $0.isZero || $0.isNegative ? nil : $0 }
   }
 }

@@ -93,7 +93,9 @@ extension Defaults {
 extension BuiltInAdmission {
   /// Sets the default class on a new claim that specifies no class. An empty class counts as
   /// specified.
-  static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
+  static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView)
+    -> WriteRejection?
+  {
     if CoreV1.PersistentVolumeClaim(claim).spec.storageClassName == nil,
       claim.metadata.annotations["volume.beta.kubernetes.io/storage-class"] == nil,
       let name = DefaultStorageClass.name(in: view)

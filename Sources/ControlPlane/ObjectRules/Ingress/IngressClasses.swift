@@ -13,7 +13,9 @@ public enum IngressClasses {
   public static let defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class"
 
   public static let kind: Kind = {
-    guard let kind = Kind.stored(plural: "ingressclasses") else { preconditionFailure("built in") }
+    guard let kind = Kind.storedKind(plural: "ingressclasses") else {
+      preconditionFailure("built in")
+    }
     return kind
   }()
 

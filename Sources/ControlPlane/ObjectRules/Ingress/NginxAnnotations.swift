@@ -77,7 +77,8 @@ public struct NginxAnnotations {
     // With a wildcard host, `$host` in the URL would let the client choose the server that
     // authenticates it.
     let hasFixedHosts =
-      spec.defaultBackend == nil && !spec.rules.map(\.host).contains(where: HostScope.isPattern)
+      spec.defaultBackend == nil
+      && !spec.rules.map(\.host).contains(where: HostPatternSet.isPattern)
     authServer = reader.readValue(
       "auth-url",
       "an http:// or https:// URL; its host can be $host only if every rule has an exact host"

@@ -32,7 +32,7 @@ struct Quota {
   }
 
   func limitedResources(of kind: Kind) -> [String] {
-    hard.names.filter { QuotaUsage.canUse(kind, $0) }
+    hard.names.filter { QuotaUsage.kindConsumesResource(kind, $0) }
   }
 
   func isStatusCurrent(_ used: ResourceSums) -> Bool { enforced == hard && self.used == used }
@@ -110,7 +110,7 @@ struct Quota {
 
   static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
     kinds.filter { kind in
-      QuotaUsage.isCounted(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
+      QuotaUsage.isCounted(kind) && names.contains { QuotaUsage.kindConsumesResource(kind, $0) }
     }
   }
 
@@ -136,7 +136,8 @@ struct Quota {
       // unknown, so the recorded usage of those resources is not lowered.
       let each = QuotaUsage.usage(JSONObject(), kind)
       for _ in unreadable { sums.add(each) }
-      sums.formMaximum(to: used.filtered { each[$0] == nil && QuotaUsage.canUse(kind, $0) })
+      sums.formMaximum(
+        to: used.filtered { each[$0] == nil && QuotaUsage.kindConsumesResource(kind, $0) })
     }
     return sums.filtered { hard[$0] != nil }
   }

@@ -8,7 +8,7 @@ public import ReconcilerKit
 /// The Txn that creates or updates an object also increases the usage of every quota that applies,
 /// and compares each of them. So two writers cannot both use the last of a quota, whichever other
 /// quotas apply to them. This is the only case in which one revision changes several objects of a
-/// collection; a watch that resumes at such a revision receives all of them again (`ChangeWindow`).
+/// collection; a watch that resumes at such a revision receives all of them again (`RecentChangeBuffer`).
 public struct QuotaAdmission {
   let kind: Kind
   let object: JSONObject
@@ -29,7 +29,7 @@ public struct QuotaAdmission {
     kind == .service || kind == .persistentVolumeClaim || kind == .pod
   }
 
-  public func addUsageUpdates(into transaction: inout ObjectTransaction) throws(Rejection) {
+  public func addUsageUpdates(into transaction: inout ObjectTransaction) throws(WriteRejection) {
     let namespace = object.metadata.namespace
     guard QuotaUsage.isCounted(kind), !namespace.isEmpty else { return }
     let quotas = Quota.all(in: namespace, view).filter { $0.appliesTo(object, kind) }
@@ -62,13 +62,15 @@ public struct QuotaAdmission {
       guard json != quota.object.json else { continue }
       transaction.put(key, json)
       transaction.sharedUpdates.append(
-        SharedUpdate(key: quota.object.key, old: quota.object.json, new: json))
+        SharedKeyUpdate(key: quota.object.key, old: quota.object.json, new: json))
     }
   }
 
   /// Applies a usage increase to a newer version of its quota. Returns nil if that exceeds a limit,
   /// or if the quota has changed in a way that requires a new admission.
-  public static func rebase(_ charge: SharedUpdate, onto latest: JSONObject) -> JSONObject? {
+  public static func reapplyUsageIncrease(_ charge: SharedKeyUpdate, onto latest: JSONObject)
+    -> JSONObject?
+  {
     let (old, new) = (CoreV1.ResourceQuota(charge.old), CoreV1.ResourceQuota(charge.new))
     var latest = CoreV1.ResourceQuota(latest)
     guard latest.spec == old.spec, latest.status.hard == old.status.hard else { return nil }
@@ -88,7 +90,7 @@ public struct QuotaAdmission {
   /// Throws if the requested usage exceeds a limit. Only increases are checked.
   private func checkLimits(
     _ requested: ResourceSums, _ used: ResourceSums, _ quota: Quota
-  ) throws(Rejection) {
+  ) throws(WriteRejection) {
     // As in Kubernetes, a resource is not limited until its usage has been counted.
     let exceeded = requested.names.filter { name in
       guard let more = requested[name], !more.isNegative, let hard = quota.enforced[name] else {
@@ -105,7 +107,7 @@ public struct QuotaAdmission {
         + "used: \(known.text), limited: \(quota.enforced.filtered(exceeded.contains).text)")
   }
 
-  private func forbidden(_ reason: String) -> Rejection {
+  private func forbidden(_ reason: String) -> WriteRejection {
     .forbidden(kind, name: object.metadata.name, reason: reason)
   }
 

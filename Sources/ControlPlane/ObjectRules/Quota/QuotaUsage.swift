@@ -98,7 +98,7 @@ enum QuotaUsage {
     "requests.ephemeral-storage", "limits.cpu", "limits.memory", "limits.ephemeral-storage",
   ]
 
-  static func canUse(_ kind: Kind, _ name: String) -> Bool {
+  static func kindConsumesResource(_ kind: Kind, _ name: String) -> Bool {
     if name == countResourceName(of: kind) { return true }
     switch kind {
     case .pod:

@@ -8,7 +8,7 @@ extension CustomKindVersion {
   /// unchanged fields are only warnings.
   public func errors(
     in object: JSONObject, replacing old: JSONObject, statusOnly: Bool = false,
-    _ notes: inout AdmissionNotes
+    _ notes: inout AdmissionWarningsAndAnnotations
   ) -> [FieldError] {
     let (errors, warnings) = version.schema.validate(object, replacing: old, statusOnly: statusOnly)
     notes.warnings += warnings

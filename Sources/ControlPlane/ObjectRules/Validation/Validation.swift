@@ -67,7 +67,7 @@ public enum Validation {
     var validator = Validator()
     validator.old = old
     validator.validateChangedMetadata(of: object, replacing: old, kind, rules)
-    validator.within("status") {
+    validator.withFieldPath("status") {
       rules.status(&$0, object["status"]?.object ?? JSONObject())
     }
     return validator.errors

@@ -8,16 +8,17 @@ extension Validator {
 
   mutating func validateParentReference(_ object: JSONObject) {
     guard let parent = NetworkingV1.IPAddress(object).spec.parentRef else {
-      return required("spec.parentRef")
+      return reportRequired("spec.parentRef")
     }
-    if parent.resource.isEmpty { required("spec.parentRef.resource") }
-    if parent.name.isEmpty { required("spec.parentRef.name") }
+    if parent.resource.isEmpty { reportRequired("spec.parentRef.resource") }
+    if parent.name.isEmpty { reportRequired("spec.parentRef.name") }
   }
 
   mutating func validateParentReferenceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let parent = NetworkingV1.IPAddress(object).spec.parentRef
     guard parent != NetworkingV1.IPAddress(old).spec.parentRef else { return }
-    invalid("spec.parentRef", parent?.value, as: "networking.ParentReference", "field is immutable")
+    reportInvalid(
+      "spec.parentRef", parent?.value, as: "networking.ParentReference", "field is immutable")
   }
 
   // MARK: - ServiceCIDR
@@ -25,14 +26,14 @@ extension Validator {
   mutating func validateServiceCIDR(_ object: JSONObject) {
     let spec = NetworkingV1.ServiceCIDR(object).spec
     let networks = spec.cidrs
-    within("spec") { validator in
-      if networks.isEmpty { validator.required("cidrs", "at least one CIDR required") }
+    withFieldPath("spec") { validator in
+      if networks.isEmpty { validator.reportRequired("cidrs", "at least one CIDR required") }
       guard networks.count <= 2 else {
-        return validator.invalid(
+        return validator.reportInvalid(
           "cidrs", spec.value, as: "networking.ServiceCIDRSpec", "may only hold up to 2 values")
       }
       validator.forEach("cidrs", spec.cidrs) {
-        $0.invalid(nil, $1, AddressSyntax.cidrErrors($1))
+        $0.reportInvalid(nil, $1, AddressSyntax.cidrErrors($1))
       }
       validator.validateOneOfEachFamily(
         "cidrs", networks, "may specify no more than one IP for",
@@ -45,10 +46,10 @@ extension Validator {
     let networks = NetworkingV1.ServiceCIDR(object).spec.cidrs
     let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
-      return invalid("spec.cidrs", list: networks, "field is immutable")
+      return reportInvalid("spec.cidrs", list: networks, "field is immutable")
     }
     for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
-      invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
+      reportInvalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
     }
   }
 
@@ -60,7 +61,7 @@ extension Validator {
     guard texts.count > 1, networks.count == texts.count,
       texts.count > 2 || networks[0].base.isIPv4 == networks[1].base.isIPv4
     else { return }
-    invalid(field, list: texts, "\(detail) each IP family\(example)")
+    reportInvalid(field, list: texts, "\(detail) each IP family\(example)")
   }
 
   // MARK: - Status
@@ -68,7 +69,7 @@ extension Validator {
   /// Validates a load balancer status, like Kubernetes' `ValidateLoadBalancerStatus` and
   /// `ValidateIngressLoadBalancerStatus`.
   mutating func validateLoadBalancerStatus(_ status: JSONObject) {
-    within("loadBalancer") { validator in
+    withFieldPath("loadBalancer") { validator in
       validator.forEach("ingress", CoreV1.ServiceStatus(status).loadBalancer.ingress) {
         validator, ingress in
         if !ingress.ip.isEmpty, !AddressSyntax.isAddress(ingress.ip) {
@@ -78,7 +79,7 @@ extension Validator {
         guard !host.isEmpty else { return }
         validator.validateSubdomain("hostname", host)
         if AddressSyntax.isAddress(host) {
-          validator.invalid("hostname", host, "must be a DNS name, not an IP address")
+          validator.reportInvalid("hostname", host, "must be a DNS name, not an IP address")
         }
       }
     }

@@ -7,7 +7,7 @@ extension Validator {
   mutating func validateJob(_ object: JSONObject) {
     let spec = BatchV1.Job(object).spec
     validateGeneratedSelector(of: spec, uid: BatchV1.Job(object).metadata.uid)
-    within("spec") { $0.validateJobSpec(spec) }
+    withFieldPath("spec") { $0.validateJobSpec(spec) }
   }
 
   /// Validates the name of a new Indexed Job. Its pods' hostnames are `<job name>-<index>`, which
@@ -20,16 +20,17 @@ extension Validator {
     let name = job.metadata.name
     let last = "\(name)-\(completions - 1)"
     if !NameSyntax.validateDNSLabel(last).isEmpty {
-      invalid("metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
+      reportInvalid(
+        "metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
     }
   }
 
   private mutating func validateJobSpec(_ spec: BatchV1.JobSpec) {
     validateJobTemplateSpec(spec)
     if let selector = spec.selector {
-      within("selector") { $0.validateLabelSelector(selector) }
+      withFieldPath("selector") { $0.validateLabelSelector(selector) }
     } else {
-      required("selector")
+      reportRequired("selector")
     }
     validateTemplateMatch(spec.template, spec.selector)
   }
@@ -42,7 +43,7 @@ extension Validator {
       labels.count == 1 && JobLabels.uids.contains(labels[0].name)
       && labels[0].value.string == uid && selector.matchExpressions.isEmpty
     if isGenerated { return }
-    invalid(
+    reportInvalid(
       "spec.selector", selector.value, as: "v1.LabelSelector", "`selector` not auto-generated")
   }
 
@@ -55,14 +56,14 @@ extension Validator {
       validateNonnegative(field, of: spec.json)
     }
     if spec.maxFailedIndexes != nil, spec.backoffLimitPerIndex == nil {
-      required("backoffLimitPerIndex", "when maxFailedIndexes is specified")
+      reportRequired("backoffLimitPerIndex", "when maxFailedIndexes is specified")
     }
     validateManagedBy(of: spec)
     validateCompletionMode(of: spec)
     validateJobPolicies(of: spec)
-    within("template") { validator in
+    withFieldPath("template") { validator in
       validator.validatePodTemplate(spec.template)
-      validator.within("spec") { $0.validateJobRestartPolicy(of: spec) }
+      validator.withFieldPath("spec") { $0.validateJobRestartPolicy(of: spec) }
     }
   }
 
@@ -70,11 +71,11 @@ extension Validator {
     let policies = ["OnFailure", "Never"]
     let policy = spec.template.spec.restartPolicy
     if policy.isEmpty || policy == "Always" {
-      required("restartPolicy", "valid values: \"OnFailure\", \"Never\"")
+      reportRequired("restartPolicy", "valid values: \"OnFailure\", \"Never\"")
     } else if !policies.contains(policy) {
-      unsupported("restartPolicy", policy, policies)
+      reportUnsupported("restartPolicy", policy, policies)
     } else if spec.podFailurePolicy != nil, policy != "Never" {
-      invalid(
+      reportInvalid(
         "restartPolicy", policy, "only \"Never\" is supported when podFailurePolicy is specified")
     }
   }
@@ -82,17 +83,17 @@ extension Validator {
   mutating func validateJobUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let spec = BatchV1.Job(object).spec
     let before = BatchV1.Job(old).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       // Kubernetes validates the entire spec again, so errors are reported twice.
       if spec != before { validator.validateJobSpec(spec) }
       validator.validateCompletionsUpdate(spec, replacing: before)
       if spec.selector != before.selector {
-        validator.invalid(
+        validator.reportInvalid(
           "selector", spec.selector?.value, as: "v1.LabelSelector", "field is immutable")
       }
       validator.validateJobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
       if let mode = spec.completionMode, mode != before.completionMode {
-        validator.invalid("completionMode", mode, "field is immutable")
+        validator.reportInvalid("completionMode", mode, "field is immutable")
       }
       validator.validateJobPoliciesUpdate(spec, replacing: before)
     }
@@ -108,7 +109,7 @@ extension Validator {
       report(
         .invalid, "completions", value: completions?.description ?? "null", "field is immutable")
     } else if let number = completions, completions != spec.parallelism {
-      invalid("completions", number, "can only be modified in tandem with spec.parallelism")
+      reportInvalid("completions", number, "can only be modified in tandem with spec.parallelism")
     }
   }
 
@@ -139,7 +140,7 @@ extension Validator {
       }
     }
     guard template != before else { return }
-    invalid("template", updated.value, as: "core.PodTemplateSpec", "field is immutable")
+    reportInvalid("template", updated.value, as: "core.PodTemplateSpec", "field is immutable")
   }
 
   /// A finished Job must have its timestamps and the matching conditions.
@@ -154,7 +155,7 @@ extension Validator {
     func reportConflict(_ text: String) { report(.invalid, "conditions", "cannot set \(text)") }
     let isComplete = hasCondition("Complete")
     if isComplete, status["completionTime"]?.string == nil {
-      required("completionTime", "completionTime is required for Complete jobs")
+      reportRequired("completionTime", "completionTime is required for Complete jobs")
     }
     if isComplete, !hasCondition("SuccessCriteriaMet") {
       reportConflict("Complete=True condition without the SuccessCriteriaMet=true condition")
@@ -163,7 +164,7 @@ extension Validator {
       reportConflict("Failed=True condition without the FailureTarget=true condition")
     }
     if isComplete || hasCondition("Failed"), status["startTime"]?.string == nil {
-      required("startTime", "startTime is required for finished job")
+      reportRequired("startTime", "startTime is required for finished job")
     }
     if isComplete, hasCondition("Failed") {
       reportConflict("Complete=True and Failed=true conditions")
@@ -174,13 +175,15 @@ extension Validator {
 
   mutating func validateCronJob(_ object: JSONObject) {
     let spec = BatchV1.CronJob(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateSchedule(of: spec)
       validator.validateNonnegative("startingDeadlineSeconds", spec.startingDeadlineSeconds)
       validator.validateTimeZone(of: spec)
       validator.requireOneOf(
         ["Allow", "Forbid", "Replace"], "concurrencyPolicy", spec.concurrencyPolicy)
-      validator.within("jobTemplate.spec") { $0.validateScheduledJobSpec(spec.jobTemplate.spec) }
+      validator.withFieldPath("jobTemplate.spec") {
+        $0.validateScheduledJobSpec(spec.jobTemplate.spec)
+      }
       validator.validateNonnegative("successfulJobsHistoryLimit", spec.successfulJobsHistoryLimit)
       validator.validateNonnegative("failedJobsHistoryLimit", spec.failedJobsHistoryLimit)
     }
@@ -190,26 +193,28 @@ extension Validator {
   private mutating func validateScheduledJobSpec(_ spec: BatchV1.JobSpec) {
     validateJobTemplateSpec(spec)
     if let selector = spec.selector {
-      invalid(
+      reportInvalid(
         "selector", selector.value, as: "v1.LabelSelector", "`selector` will be auto-generated")
     }
     if spec.manualSelector == true {
-      report(.unsupported, "manualSelector", value: "true", Self.supported(["nil", "false"]))
+      report(
+        .unsupported, "manualSelector", value: "true",
+        Self.supportedValuesMessage(["nil", "false"]))
     }
   }
 
   /// Limits the name, because a timestamp is appended to it for each Job.
   mutating func validateNewCronJob(_ object: JSONObject) {
     let name = BatchV1.CronJob(object).metadata.name
-    if name.utf8.count > 52 { invalid("metadata.name", name, NameSyntax.tooLongMessage(52)) }
+    if name.utf8.count > 52 { reportInvalid("metadata.name", name, NameSyntax.tooLongMessage(52)) }
   }
 
   private mutating func validateSchedule(of spec: BatchV1.CronJobSpec) {
     let schedule = spec.schedule
-    guard !schedule.isEmpty else { return required("schedule") }
-    do { _ = try CronSchedule(schedule) } catch { invalid("schedule", schedule, error.text) }
+    guard !schedule.isEmpty else { return reportRequired("schedule") }
+    do { _ = try CronSchedule(schedule) } catch { reportInvalid("schedule", schedule, error.text) }
     if schedule.contains("TZ"), !BatchV1.CronJob(old ?? JSONObject()).spec.schedule.contains("TZ") {
-      invalid(
+      reportInvalid(
         "schedule", schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead")
     }
   }
@@ -220,14 +225,16 @@ extension Validator {
     guard let zone = spec.timeZone, zone != BatchV1.CronJob(old ?? JSONObject()).spec.timeZone
     else { return }
     if zone.isEmpty {
-      return invalid("timeZone", zone, "timeZone must be nil or non-empty string")
+      return reportInvalid("timeZone", zone, "timeZone must be nil or non-empty string")
     }
     if zone.lowercased() == "local" {
-      invalid(
+      reportInvalid(
         "timeZone", zone,
         "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones")
     }
-    if let message = TimeZoneRules.validationError(zone) { invalid("timeZone", zone, message) }
+    if let message = TimeZoneRules.validationError(zone) {
+      reportInvalid("timeZone", zone, message)
+    }
   }
 }
 

@@ -14,7 +14,7 @@ extension Validator {
 
   mutating func validateSigningRequest(_ object: JSONObject) {
     let spec = CertificatesV1.CertificateSigningRequest(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       let request = Base64.decode(spec.request) ?? Bytes()
       if !request.text.contains("-----BEGIN CERTIFICATE REQUEST-----") {
         let bytes = request.array.map { "0x" + Hex.encode(Bytes([$0])) }
@@ -22,15 +22,15 @@ extension Validator {
           .invalid, "request", value: "[]byte{\(bytes.joined(separator: ", "))}",
           "PEM block type must be CERTIFICATE REQUEST")
       }
-      if spec.usages.isEmpty { validator.required("usages") }
+      if spec.usages.isEmpty { validator.reportRequired("usages") }
       var seen: Set<String> = []
       validator.forEach("usages", spec.usages) { validator, usage in
         validator.validateOneOf(Self.usages, nil, usage)
-        if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
+        if !seen.insert(usage).inserted { validator.reportDuplicate(nil, usage) }
       }
       validator.validateSignerName(spec.signerName)
       if let seconds = spec.expirationSeconds, seconds < 600 {
-        validator.invalid(
+        validator.reportInvalid(
           "expirationSeconds", seconds,
           "may not specify a duration less than 600 seconds (10 minutes)")
       }
@@ -38,19 +38,19 @@ extension Validator {
   }
 
   private mutating func validateSignerName(_ name: String) {
-    if name.isEmpty { return required("signerName") }
+    if name.isEmpty { return reportRequired("signerName") }
     if name == "kubernetes.io/legacy-unknown" {
-      return invalid(
+      return reportInvalid(
         "signerName", name, "the legacy signerName is not allowed via this API version")
     }
     let parts = name.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
-      return invalid(
+      return reportInvalid(
         "signerName", name,
         "must be a fully qualified domain and path of the form 'example.com/signer-name'")
     }
     let domain = NameSyntax.validateSubdomain(String(parts[0]))
-    invalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })
+    reportInvalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })
   }
 
   mutating func validateSigningRequestUpdate(_ object: JSONObject, replacing old: JSONObject) {
@@ -64,23 +64,25 @@ extension Validator {
     var seen: Set<String> = []
     forEach("conditions", status.conditions) { validator, condition in
       let type = condition.type
-      if type.isEmpty { validator.required("type") }
+      if type.isEmpty { validator.reportRequired("type") }
       let isDecision = SigningRequest.Decision(rawValue: type) != nil
       validator.requireOneOf(
         isDecision ? ["True"] : ["False", "True", "Unknown"], "status", condition.status)
       if let opposite = ["Approved": "Denied", "Denied": "Approved"][type], seen.contains(opposite)
       {
-        validator.invalid("type", type, "Approved and Denied conditions are mutually exclusive")
+        validator.reportInvalid(
+          "type", type, "Approved and Denied conditions are mutually exclusive")
       }
-      if !seen.insert(type).inserted { validator.duplicate("type", type) }
+      if !seen.insert(type).inserted { validator.reportDuplicate("type", type) }
     }
     let former = SigningRequest(old ?? JSONObject())
     for decision in SigningRequest.Decision.allCases
     where former[decision] != nil && !seen.contains(decision.rawValue) {
-      forbidden("conditions", "updates may not remove a condition of type \"\(decision.rawValue)\"")
+      reportForbidden(
+        "conditions", "updates may not remove a condition of type \"\(decision.rawValue)\"")
     }
     if !former.certificate.isEmpty, status.certificate != former.certificate {
-      forbidden("certificate", "updates may not modify existing certificate content")
+      reportForbidden("certificate", "updates may not modify existing certificate content")
     }
   }
 }

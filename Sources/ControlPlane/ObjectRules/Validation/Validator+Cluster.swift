@@ -7,15 +7,15 @@ extension Validator {
   mutating func validateNode(_ object: JSONObject) {
     let spec = CoreV1.Node(object).spec
     // Kubernetes reports taint errors under `metadata`.
-    within("metadata") { $0.validateTaints(of: spec) }
-    within("spec") { validator in
+    withFieldPath("metadata") { $0.validateTaints(of: spec) }
+    withFieldPath("spec") { validator in
       validator.forEach("podCIDRs", spec.podCIDRs) { validator, network in
         if !AddressSyntax.isCIDR(network) { validator.reportInvalidNetwork(network) }
       }
       validator.validateOneOfEachFamily(
         "podCIDRs", spec.podCIDRs, "may specify no more than one CIDR for")
     }
-    within("status") { validator in
+    withFieldPath("status") { validator in
       let status = CoreV1.Node(object).status
       validator.validateQuantities("capacity", of: status.json)
       validator.validateQuantities("allocatable", of: status.json)
@@ -28,7 +28,7 @@ extension Validator {
       validator.validateQualifiedName("key", taint.key)
       let messages = NameSyntax.validateLabelValue(taint.value)
       if !messages.isEmpty {
-        validator.invalid("value", taint.value, messages.joined(separator: ";"))
+        validator.reportInvalid("value", taint.value, messages.joined(separator: ";"))
       }
       validator.requireOneOf(Self.taintEffects, "effect", taint.effect)
       if !seen.insert("\(taint.effect) \(taint.key)").inserted {
@@ -43,17 +43,17 @@ extension Validator {
   mutating func validateNodeUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let before = CoreV1.Node(old).spec
     let after = CoreV1.Node(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       let networks = before.podCIDRs
       if !networks.isEmpty, networks != after.podCIDRs {
-        validator.forbidden(
+        validator.reportForbidden(
           "podCIDRs", "node updates may not change podCIDR except from \"\" to valid")
       }
       if before.externalID != after.externalID {
-        validator.forbidden("externalID", "may not be updated")
+        validator.reportForbidden("externalID", "may not be updated")
       }
       if !before.providerID.isEmpty, before.providerID != after.providerID {
-        validator.forbidden(
+        validator.reportForbidden(
           "providerID", "node updates may not change providerID except from \"\" to valid")
       }
     }
@@ -61,9 +61,9 @@ extension Validator {
 
   mutating func validateLease(_ object: JSONObject) {
     let spec = CoordinationV1.Lease(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       if let seconds = spec.leaseDurationSeconds, seconds <= 0 {
-        validator.invalid("leaseDurationSeconds", seconds, "must be greater than 0")
+        validator.reportInvalid("leaseDurationSeconds", seconds, "must be greater than 0")
       }
       validator.validateNonnegative("leaseTransitions", spec.leaseTransitions)
     }
@@ -77,16 +77,16 @@ extension Validator {
     let isTimed = object["eventTime"]?.string != nil
     let isCluster = namespace == "default" || isTimed && namespace == "kube-system"
     if involved.isEmpty ? !isCluster : namespace != involved {
-      invalid("involvedObject.namespace", involved, "does not match event.namespace")
+      reportInvalid("involvedObject.namespace", involved, "does not match event.namespace")
     }
     guard isTimed else { return }
     let reporter = event.reportingComponent
     let field = apiVersion == "v1" ? "reportingComponent" : "reportingController"
-    if reporter.isEmpty { required(field) }
-    invalid(field, reporter, NameSyntax.validateQualifiedName(reporter))
+    if reporter.isEmpty { reportRequired(field) }
+    reportInvalid(field, reporter, NameSyntax.validateQualifiedName(reporter))
     for field in ["reportingInstance", "action", "reason"] {
       let text = object[field]?.string ?? ""
-      if text.isEmpty { required(field) }
+      if text.isEmpty { reportRequired(field) }
       validateMaxLength(field, text, max: 128)
     }
     validateMaxLength("message", event.message, max: 1024)
@@ -94,7 +94,7 @@ extension Validator {
 
   private mutating func validateMaxLength(_ field: String, _ text: String, max: Int) {
     guard text.utf8.count > max else { return }
-    invalid(field, "", "can have at most \(max) characters")
+    reportInvalid(field, "", "can have at most \(max) characters")
   }
 
   /// Validates the required and the forbidden legacy fields of a new `events.k8s.io` Event
@@ -102,17 +102,17 @@ extension Validator {
   mutating func validateNewEvent(_ object: JSONObject) {
     let event = CoreV1.Event(object)
     guard apiVersion == "events.k8s.io/v1" else { return }
-    if object["eventTime"]?.string == nil { required("eventTime") }
+    if object["eventTime"]?.string == nil { reportRequired("eventTime") }
     if event.type != "Normal", event.type != "Warning" {
-      invalid("type", "", "has invalid value: \(event.type)")
+      reportInvalid("type", "", "has invalid value: \(event.type)")
     }
     for field in ["firstTimestamp", "lastTimestamp"] where object[field]?.string != nil {
-      invalid(field, "", "needs to be unset")
+      reportInvalid(field, "", "needs to be unset")
     }
-    if event.count != 0 { invalid("count", "", "needs to be unset") }
+    if event.count != 0 { reportInvalid("count", "", "needs to be unset") }
     let source = event.source
     if !source.component.isEmpty || !source.host.isEmpty {
-      invalid("source", "", "needs to be unset")
+      reportInvalid("source", "", "needs to be unset")
     }
   }
 }

@@ -9,13 +9,13 @@ extension Validator {
     let address = spec.fields.clusterIP
     if address.isEmpty {
       if !spec.addresses.isEmpty {
-        invalid(
+        reportInvalid(
           "clusterIPs", list: spec.addresses, "must be empty when `clusterIP` is not specified")
       }
     } else if spec.addresses.isEmpty {
-      required("clusterIPs")
+      reportRequired("clusterIPs")
     } else if spec.addresses[0] != address {
-      invalid("clusterIPs", list: spec.addresses, "first value must match `clusterIP`")
+      reportInvalid("clusterIPs", list: spec.addresses, "first value must match `clusterIP`")
     }
     validateIPFamilies(spec)
     validateOneOf(
@@ -24,13 +24,13 @@ extension Validator {
     guard validateAddressSyntax(spec) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
-      invalid(
+      reportInvalid(
         "clusterIPs", list: spec.addresses, "may specify no more than one IP for each IP family")
     }
     guard !spec.isHeadless else { return }
     for (position, pair) in zip(parsed, spec.families).enumerated()
     where pair.0.isIPv4 != (pair.1 == "IPv4") {
-      invalid(
+      reportInvalid(
         "clusterIPs[\(position)]", spec.addresses[position],
         "expected an \(pair.1) value as indicated by `ipFamilies[\(position)]`")
     }
@@ -40,7 +40,7 @@ extension Validator {
     var seen: Set<String> = []
     forEach("ipFamilies", spec.families) { validator, family in
       validator.validateOneOf(["IPv4", "IPv6"], nil, family)
-      if !seen.insert(family).inserted { validator.duplicate(nil, family) }
+      if !seen.insert(family).inserted { validator.reportDuplicate(nil, family) }
     }
   }
 
@@ -51,7 +51,8 @@ extension Validator {
       if position == 0, address == "None" {
         if spec.addresses.count > 1 {
           areValid = false
-          invalid("clusterIPs", list: spec.addresses, "'None' must be the first and only value")
+          reportInvalid(
+            "clusterIPs", list: spec.addresses, "'None' must be the first and only value")
         }
       } else if !AddressSyntax.isAddress(address) {
         areValid = false
@@ -60,7 +61,7 @@ extension Validator {
     }
     if spec.addresses.count > 2 {
       areValid = false
-      invalid("clusterIPs", list: spec.addresses, "may only hold up to 2 values")
+      reportInvalid("clusterIPs", list: spec.addresses, "may only hold up to 2 values")
     }
     return areValid
   }

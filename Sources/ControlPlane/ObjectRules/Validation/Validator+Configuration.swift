@@ -13,7 +13,7 @@ extension Validator {
     var bytes = validateConfigKeys("data", of: object)
     for member in data where binary[member.name] != nil {
       let field = "data[\(member.name.truncated())]"
-      invalid(field, member.name, "duplicate of key present in binaryData")
+      reportInvalid(field, member.name, "duplicate of key present in binaryData")
     }
     bytes += validateConfigKeys("binaryData", of: object)
     if bytes > Self.bytesMax {
@@ -25,13 +25,13 @@ extension Validator {
   /// after Base64 decoding.
   private mutating func validateConfigKeys(_ field: String, of object: JSONObject) -> Int {
     var bytes = 0
-    within(field) { validator in
+    withFieldPath(field) { validator in
       for member in object[field]?.object?.members ?? [] {
-        validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
+        validator.withFieldPath(key: member.name) {
+          $0.reportInvalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
         let value = member.value
-        bytes += field == "data" ? value.string?.utf8.count ?? 0 : Self.decodedBytes(value)
+        bytes += field == "data" ? value.string?.utf8.count ?? 0 : Self.base64DecodedLength(value)
       }
     }
     return bytes
@@ -45,10 +45,10 @@ extension Validator {
     _ fields: [String], _ object: JSONObject, replacing old: JSONObject
   ) {
     guard old["immutable"]?.bool == true else { return }
-    if object["immutable"]?.bool != true { forbidden("immutable", Self.immutableMessage) }
+    if object["immutable"]?.bool != true { reportForbidden("immutable", Self.immutableMessage) }
     for field in fields
     where object[field]?.object ?? JSONObject() != old[field]?.object ?? JSONObject() {
-      forbidden(field, Self.immutableMessage)
+      reportForbidden(field, Self.immutableMessage)
     }
   }
 
@@ -57,13 +57,13 @@ extension Validator {
   mutating func validateSecret(_ object: JSONObject) {
     let data = CoreV1.Secret(object).data
     _ = validateConfigKeys("data", of: object)
-    if data.json.members.reduce(0, { $0 + Self.decodedBytes($1.value) }) > Self.bytesMax {
+    if data.json.members.reduce(0, { $0 + Self.base64DecodedLength($1.value) }) > Self.bytesMax {
       report(.tooLong, "data", "may not be more than \(Self.bytesMax) bytes")
     }
     validateSecretType(CoreV1.Secret(object), data)
   }
 
-  private static func decodedBytes(_ value: JSONValue) -> Int {
+  private static func base64DecodedLength(_ value: JSONValue) -> Int {
     let text = value.string?.utf8 ?? "".utf8
     return text.count / 4 * 3 - text.suffix(2).count { $0 == UInt8(ascii: "=") }
   }
@@ -73,34 +73,34 @@ extension Validator {
     case "kubernetes.io/service-account-token":
       let key = "kubernetes.io/service-account.name"
       if (secret.metadata.annotations[key] ?? "").isEmpty {
-        required("metadata.annotations[\(key)]")
+        reportRequired("metadata.annotations[\(key)]")
       }
     case "kubernetes.io/dockercfg": validateDockerConfiguration(".dockercfg", of: data)
     case "kubernetes.io/dockerconfigjson":
       validateDockerConfiguration(".dockerconfigjson", of: data)
     case "kubernetes.io/basic-auth":
       if data["username"] == nil, data["password"] == nil {
-        for key in ["username", "password"] { required("data[\(key)]") }
+        for key in ["username", "password"] { reportRequired("data[\(key)]") }
       }
     case "kubernetes.io/ssh-auth":
-      if (data["ssh-privatekey"] ?? "").isEmpty { required("data[ssh-privatekey]") }
+      if (data["ssh-privatekey"] ?? "").isEmpty { reportRequired("data[ssh-privatekey]") }
     case "kubernetes.io/tls":
-      for key in ["tls.crt", "tls.key"] where data[key] == nil { required("data[\(key)]") }
+      for key in ["tls.crt", "tls.key"] where data[key] == nil { reportRequired("data[\(key)]") }
     default: break
     }
   }
 
   private mutating func validateDockerConfiguration(_ key: String, of data: StringMap) {
-    guard let text = data[key] else { return required("data[\(key)]") }
+    guard let text = data[key] else { return reportRequired("data[\(key)]") }
     do {
       _ = try JSONValue(parsing: Base64.decode(text) ?? Bytes())
     } catch {
-      invalid("data[\(key)]", "<secret contents redacted>", Self.goText(of: error))
+      reportInvalid("data[\(key)]", "<secret contents redacted>", Self.goErrorMessage(of: error))
     }
   }
 
   /// Returns the message of Go's encoding/json for the error.
-  private static func goText(of error: JSONError) -> String {
+  private static func goErrorMessage(of error: JSONError) -> String {
     switch error.reason {
     case .unexpectedByte(let byte) where (0x20..<0x7F).contains(byte):
       "invalid character '\(Character(Unicode.Scalar(byte)))' looking for beginning of value"
@@ -121,6 +121,6 @@ extension Validator {
   {
     let text = object[field]?.string ?? ""
     guard text != old[field]?.string ?? "" else { return }
-    invalid(field, text, "field is immutable")
+    reportInvalid(field, text, "field is immutable")
   }
 }

@@ -6,13 +6,13 @@ import Objects
 extension Validator {
   mutating func validateContainers(of spec: CoreV1.PodSpec, volumes: PodVolumeNames) {
     let containers = spec.containers
-    if containers.isEmpty { required("containers") }
+    if containers.isEmpty { reportRequired("containers") }
     var names: Set<String> = []
     var hostPorts: Set<String> = []
     forEach("containers", containers) { validator, container in
       validator.validateContainer(container, volumes: volumes)
       let name = container.name
-      if !names.insert(name).inserted { validator.duplicate("name", name) }
+      if !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       validator.validateLifecycle(of: container)
       validator.validateProbes(of: container)
       validator.validateRestartRules(of: container, isSidecar: false)
@@ -27,7 +27,7 @@ extension Validator {
     forEach("initContainers", spec.initContainers) { validator, container in
       validator.validateContainer(container, volumes: volumes)
       let name = container.name
-      if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
+      if !name.isEmpty, !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       validator.validateRestartRules(of: container, isSidecar: container.restartPolicy == "Always")
       if container.restartPolicy == "Always" {
         validator.validateLifecycle(of: container)
@@ -36,7 +36,7 @@ extension Validator {
       }
       for field in ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"]
       where container.json[field]?.object != nil {
-        validator.forbidden(
+        validator.reportForbidden(
           field, "may not be set for init containers without restartPolicy=Always")
       }
     }
@@ -46,7 +46,7 @@ extension Validator {
     validateOneOf(["Always", "Never", "OnFailure"], "restartPolicy", container.restartPolicy)
     guard !container.restartPolicyRules.isEmpty else { return }
     if container.restartPolicy == nil {
-      required("restartPolicy", "must be specified together with restartPolicyRules")
+      reportRequired("restartPolicy", "must be specified together with restartPolicyRules")
     }
     if container.restartPolicyRules.count > 20 {
       report(.tooLong, "restartPolicyRules", "may not have more than 20 rules")
@@ -54,7 +54,7 @@ extension Validator {
     forEach("restartPolicyRules", container.restartPolicyRules) { validator, rule in
       let actions = (isSidecar ? [] : ["Restart"]) + ["RestartAllContainers"]
       validator.validateOneOf(actions, "action", rule.action)
-      guard let codes = rule.exitCodes else { return validator.required("exitCodes") }
+      guard let codes = rule.exitCodes else { return validator.reportRequired("exitCodes") }
       validator.validateOneOf(["In", "NotIn"], "exitCodes.operator", codes.operator)
       if codes.values.count > 255 {
         validator.report(.tooLong, "exitCodes.values", "may not have more than 255 values")
@@ -64,7 +64,7 @@ extension Validator {
 
   mutating func validateContainer(_ container: CoreV1.Container, volumes: PodVolumeNames) {
     requireName("name", container.name, NameSyntax.validateDNSLabel)
-    if container.image.isEmpty { required("image") }
+    if container.image.isEmpty { reportRequired("image") }
     validateOneOf(
       ["File", "FallbackToLogsOnError"], "terminationMessagePolicy", of: container.json)
     validatePorts(of: container)
@@ -72,7 +72,7 @@ extension Validator {
     validateMounts(of: container, volumes: volumes)
     validateDevices(of: container, volumes: volumes)
     requireOneOf(["Always", "IfNotPresent", "Never"], "imagePullPolicy", container.imagePullPolicy)
-    within("resources") { $0.validateResources(container.resources) }
+    withFieldPath("resources") { $0.validateResources(container.resources) }
     validateResizePolicy(of: container)
     validateSecurityContext(of: container)
   }
@@ -82,13 +82,13 @@ extension Validator {
     forEach("ports", container.ports) { validator, port in
       if !port.name.isEmpty {
         let messages = NameSyntax.validatePortName(port.name)
-        validator.invalid("name", port.name, messages)
+        validator.reportInvalid("name", port.name, messages)
         if messages.isEmpty, !names.insert(port.name).inserted {
-          validator.duplicate("name", port.name)
+          validator.reportDuplicate("name", port.name)
         }
       }
       if port.containerPort == 0 {
-        validator.required("containerPort")
+        validator.reportRequired("containerPort")
       } else {
         validator.validatePortNumber("containerPort", port.containerPort)
       }
@@ -98,14 +98,14 @@ extension Validator {
   }
 
   mutating func validatePortNumber(_ field: String, _ number: Int64) {
-    for message in NameSyntax.validatePortNumber(number) { invalid(field, number, message) }
+    for message in NameSyntax.validatePortNumber(number) { reportInvalid(field, number, message) }
   }
 
   /// No two containers may use the same host port.
   private mutating func validateHostPorts(of container: CoreV1.Container, seen: inout Set<String>) {
     for (position, port) in container.ports.enumerated() where port.hostPort != 0 {
       let text = "\(port.protocol)/\(port.hostIP)/\(port.hostPort)"
-      if !seen.insert(text).inserted { duplicate("ports[\(position)].hostPort", text) }
+      if !seen.insert(text).inserted { reportDuplicate("ports[\(position)].hostPort", text) }
     }
   }
 
@@ -133,7 +133,7 @@ extension Validator {
     }
     forEach("envFrom", container.envFrom) { validator, source in
       if !source.prefix.isEmpty {
-        validator.invalid(
+        validator.reportInvalid(
           "prefix", source.prefix, NameSyntax.validateEnvironmentName(source.prefix))
       }
       validator.validateSubdomain("configMapRef.name", source.configMapRef?.name)
@@ -142,39 +142,39 @@ extension Validator {
     // Kubernetes reports the path of the list, not of the element.
     for source in container.envFrom {
       if source.configMapRef == nil, source.secretRef == nil {
-        invalid("envFrom", "", "must specify one of: `configMapRef` or `secretRef`")
+        reportInvalid("envFrom", "", "must specify one of: `configMapRef` or `secretRef`")
       } else if source.configMapRef != nil, source.secretRef != nil {
-        invalid("envFrom", "", "may not have more than one field specified at a time")
+        reportInvalid("envFrom", "", "may not have more than one field specified at a time")
       }
     }
   }
 
   private mutating func validateValueFrom(of variable: CoreV1.EnvVar, volumes: PodVolumeNames) {
     guard let source = variable.valueFrom else { return }
-    within("valueFrom") { validator in
-      validator.ifObject("fieldRef", source.fieldRef) { $0.validateFieldReference($1) }
-      validator.ifObject("resourceFieldRef", source.resourceFieldRef) {
+    withFieldPath("valueFrom") { validator in
+      validator.withObjectIfPresent("fieldRef", source.fieldRef) { $0.validateFieldReference($1) }
+      validator.withObjectIfPresent("resourceFieldRef", source.resourceFieldRef) {
         $0.validateResourceReference($1)
       }
-      validator.ifObject("configMapKeyRef", source.configMapKeyRef) {
+      validator.withObjectIfPresent("configMapKeyRef", source.configMapKeyRef) {
         $0.validateKeyReference(name: $1.name, key: $1.key)
       }
-      validator.ifObject("secretKeyRef", source.secretKeyRef) {
+      validator.withObjectIfPresent("secretKeyRef", source.secretKeyRef) {
         $0.validateKeyReference(name: $1.name, key: $1.key)
       }
-      validator.ifObject("fileKeyRef", source.fileKeyRef) {
+      validator.withObjectIfPresent("fileKeyRef", source.fileKeyRef) {
         $0.validateFileReference($1, volumes: volumes)
       }
       let count = Self.sources.count { source.json[$0]?.object != nil }
       if count == 0 {
-        validator.invalid(
+        validator.reportInvalid(
           nil, "",
           "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, "
             + "`secretKeyRef` or `fileKeyRef`")
       } else if !variable.value.isEmpty {
-        validator.invalid(nil, "", "may not be specified when `value` is not empty")
+        validator.reportInvalid(nil, "", "may not be specified when `value` is not empty")
       } else if count > 1 {
-        validator.invalid(nil, "", "may not have more than one field specified at a time")
+        validator.reportInvalid(nil, "", "may not have more than one field specified at a time")
       }
     }
   }
@@ -190,7 +190,7 @@ extension Validator {
     guard volumes.names.contains(reference.volumeName) else {
       return report(.notFound, "volumeName", value: GoStringFormatting.quoted(reference.volumeName))
     }
-    invalid("volumeName", reference.volumeName, "must be an emptyDir volume")
+    reportInvalid("volumeName", reference.volumeName, "must be an emptyDir volume")
   }
 
   private mutating func validateKeyReference(name: String, key: String) {
@@ -201,14 +201,14 @@ extension Validator {
   private mutating func validateFieldReference(_ reference: CoreV1.ObjectFieldSelector) {
     requireOneOf(["v1"], "apiVersion", reference.apiVersion)
     let path = reference.fieldPath
-    guard !path.isEmpty else { return required("fieldPath") }
+    guard !path.isEmpty else { return reportRequired("fieldPath") }
     // A single label or annotation: metadata.labels['a'].
     if path.hasPrefix("metadata.labels['") || path.hasPrefix("metadata.annotations['") { return }
     if !Self.knownFields.contains(path) {
-      invalid(
+      reportInvalid(
         "fieldPath", path, "error converting fieldPath: field label not supported: \(path)")
     } else if !Self.environmentFields.contains(path) {
-      unsupported("fieldPath", path, Self.environmentFields.sorted())
+      reportUnsupported("fieldPath", path, Self.environmentFields.sorted())
     }
   }
 
@@ -220,9 +220,9 @@ extension Validator {
   mutating func validateResourceReference(_ reference: CoreV1.ResourceFieldSelector) {
     let resource = reference.resource
     if resource.isEmpty {
-      required("resource")
+      reportRequired("resource")
     } else if !Self.resourceFields.contains(resource), !resource.contains("hugepages-") {
-      unsupported("resource", resource, Self.resourceFields)
+      reportUnsupported("resource", resource, Self.resourceFields)
     }
   }
 
@@ -236,26 +236,29 @@ extension Validator {
     let devicePaths = Set(container.volumeDevices.map(\.devicePath))
     forEach("volumeMounts", mounts) { validator, mount in
       let name = mount.name
-      if name.isEmpty { validator.required("name") }
+      if name.isEmpty { validator.reportRequired("name") }
       if !volumes.names.contains(name) {
         validator.report(.notFound, "name", value: GoStringFormatting.quoted(name))
       }
       let path = mount.mountPath
-      if path.isEmpty { validator.required("mountPath") }
-      if !paths.insert(path).inserted { validator.invalid("mountPath", path, "must be unique") }
+      if path.isEmpty { validator.reportRequired("mountPath") }
+      if !paths.insert(path).inserted {
+        validator.reportInvalid("mountPath", path, "must be unique")
+      }
       if devices.contains(name) {
-        validator.invalid("name", name, "must not already exist in volumeDevices")
+        validator.reportInvalid("name", name, "must not already exist in volumeDevices")
       }
       if devicePaths.contains(path) {
-        validator.invalid("mountPath", path, "must not already exist as a path in volumeDevices")
+        validator.reportInvalid(
+          "mountPath", path, "must not already exist as a path in volumeDevices")
       }
       if !mount.subPathExpr.isEmpty, !mount.subPath.isEmpty {
-        validator.invalid(
+        validator.reportInvalid(
           "subPathExpr", mount.subPathExpr, "subPathExpr and subPath are mutually exclusive")
       }
     }
     // Kubernetes reports the path of the list, not of the element.
-    within("volumeMounts") { validator in
+    withFieldPath("volumeMounts") { validator in
       for mount in mounts {
         validator.validateDescendingPath("subPath", mount.subPath)
         validator.validateDescendingPath("subPathExpr", mount.subPathExpr)
@@ -271,7 +274,7 @@ extension Validator {
     guard let mode = mount.mountPropagation else { return }
     validateOneOf(["Bidirectional", "HostToContainer", "None"], "mountPropagation", mode)
     if mode == "Bidirectional", container.securityContext?.privileged != true {
-      forbidden(
+      reportForbidden(
         "mountPropagation",
         "Bidirectional mount propagation is available only to privileged containers")
     }
@@ -282,23 +285,23 @@ extension Validator {
     let field = "recursiveReadOnly"
     guard let mode = mount.recursiveReadOnly, mode != "Disabled" else { return }
     guard ["Enabled", "IfPossible"].contains(mode) else {
-      return unsupported(field, mode, ["Disabled", "Enabled", "IfPossible"])
+      return reportUnsupported(field, mode, ["Disabled", "Enabled", "IfPossible"])
     }
-    if !mount.readOnly { forbidden(field, "may only be specified when readOnly is true") }
+    if !mount.readOnly { reportForbidden(field, "may only be specified when readOnly is true") }
     if let propagation = mount.mountPropagation, propagation != "None" {
-      forbidden(field, "may only be specified when mountPropagation is None or not specified")
+      reportForbidden(field, "may only be specified when mountPropagation is None or not specified")
     }
   }
 
   /// Requires a relative path that does not leave its base directory (validateLocalDescendingPath).
   mutating func validateDescendingPath(_ field: String, _ path: String) {
-    if path.hasPrefix(bytes: "/") { invalid(field, path, "must be a relative path") }
+    if path.hasPrefix(bytes: "/") { reportInvalid(field, path, "must be a relative path") }
     validateNoBacksteps(field, path)
   }
 
   mutating func validateNoBacksteps(_ field: String, _ path: String) {
     if path.split(byte: "/").contains("..") {
-      invalid(field, path, "must not contain '..'")
+      reportInvalid(field, path, "must not contain '..'")
     }
   }
 
@@ -306,11 +309,11 @@ extension Validator {
 
   private mutating func validateSecurityContext(of container: CoreV1.Container) {
     guard let context = container.securityContext else { return }
-    within("securityContext") { validator in
+    withFieldPath("securityContext") { validator in
       validator.validateUserOrGroupID("runAsUser", context.runAsUser)
       validator.validateUserOrGroupID("runAsGroup", context.runAsGroup)
       validator.validateOneOf(["Default", "Unmasked"], "procMount", context.procMount)
-      validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
+      validator.validateSeccompAndAppArmorProfiles(context.seccompProfile, context.appArmorProfile)
       guard context.allowPrivilegeEscalation == false else { return }
       let dump = GoStringFormatting.formatStruct("core.SecurityContext", context.value)
       if context.privileged == true {

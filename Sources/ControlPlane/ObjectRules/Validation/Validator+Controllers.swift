@@ -10,11 +10,11 @@ extension Validator {
   mutating func validateDaemonSet(_ object: JSONObject) {
     let spec = AppsV1.DaemonSet(object).spec
     let template = spec.template
-    within("spec") { validator in
-      validator.ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+    withFieldPath("spec") { validator in
+      validator.withObjectIfPresent("selector", spec.selector) { $0.validateLabelSelector($1) }
       validator.validateTemplateMatch(spec.template, spec.selector)
       if let selector = spec.selector { validator.validateNonemptySelector(selector, "daemonset") }
-      validator.within("template") { validator in
+      validator.withFieldPath("template") { validator in
         validator.validatePodTemplate(template)
         validator.validateLongRunningTemplate(template, "DaemonSet")
       }
@@ -29,12 +29,12 @@ extension Validator {
     _ template: CoreV1.PodTemplateSpec, _ selector: MetaV1.LabelSelector?
   ) {
     guard let selector = try? LabelSelector(json: selector?.value) else { return }
-    within("template") { $0.validateTemplateLabels(template.metadata, selectedBy: selector) }
+    withFieldPath("template") { $0.validateTemplateLabels(template.metadata, selectedBy: selector) }
   }
 
   mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
     guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
-    invalid(
+    reportInvalid(
       "selector", selector.value, as: "v1.LabelSelector", "empty selector is invalid for \(kind)")
   }
 
@@ -44,14 +44,14 @@ extension Validator {
     case "OnDelete": break
     case "RollingUpdate":
       guard let rolling = strategy.rollingUpdate else {
-        return required("updateStrategy.rollingUpdate")
+        return reportRequired("updateStrategy.rollingUpdate")
       }
-      within("updateStrategy.rollingUpdate") { $0.validateDaemonSetRollingUpdate(rolling) }
+      withFieldPath("updateStrategy.rollingUpdate") { $0.validateDaemonSetRollingUpdate(rolling) }
     default:
       report(
         .unsupported, "updateStrategy",
         value: GoStringFormatting.formatStruct("apps.DaemonSetUpdateStrategy", strategy.value),
-        Self.supported(["OnDelete", "RollingUpdate"]))
+        Self.supportedValuesMessage(["OnDelete", "RollingUpdate"]))
     }
   }
 
@@ -60,17 +60,17 @@ extension Validator {
     let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
     validateAtMost100Percent("maxUnavailable", unavailable)
     validateAtMost100Percent("maxSurge", surge)
-    switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
+    switch (Self.integerOrPercentValue(unavailable) != 0, Self.integerOrPercentValue(surge) != 0) {
     case (true, true):
-      invalid("maxSurge", amount: surge, "may not be set when maxUnavailable is non-zero")
-    case (false, false): required("maxUnavailable", "cannot be 0 when maxSurge is 0")
+      reportInvalid("maxSurge", amount: surge, "may not be set when maxUnavailable is non-zero")
+    case (false, false): reportRequired("maxUnavailable", "cannot be 0 when maxSurge is 0")
     case (true, false), (false, true): break
     }
   }
 
   mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
-    invalid(field, amount: value, "must not be greater than 100%")
+    reportInvalid(field, amount: value, "must not be greater than 100%")
   }
 
   mutating func validateDaemonSetStatus(_ status: JSONObject) {
@@ -87,10 +87,10 @@ extension Validator {
 
   mutating func validateStatefulSet(_ object: JSONObject) {
     let spec = AppsV1.StatefulSet(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validatePodManagement(of: spec)
       validator.validateStatefulSetStrategy(of: spec)
-      validator.ifObject(
+      validator.withObjectIfPresent(
         "persistentVolumeClaimRetentionPolicy", spec.persistentVolumeClaimRetentionPolicy
       ) { validator, policy in
         for field in ["whenDeleted", "whenScaled"] {
@@ -99,19 +99,21 @@ extension Validator {
       }
       validator.validateNonnegative("replicas", spec.replicas)
       validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
-      validator.ifObject("ordinals", spec.ordinals) { $0.validateNonnegative("start", $1.start) }
+      validator.withObjectIfPresent("ordinals", spec.ordinals) {
+        $0.validateNonnegative("start", $1.start)
+      }
       if let selector = spec.selector {
-        validator.within("selector") { $0.validateLabelSelector(selector) }
+        validator.withFieldPath("selector") { $0.validateLabelSelector(selector) }
         validator.validateNonemptySelector(selector, "statefulset")
       } else {
-        validator.required("selector")
+        validator.reportRequired("selector")
       }
       validator.validateTemplateMatch(spec.template, spec.selector)
       validator.forEach("volumeClaimTemplates", spec.volumeClaimTemplates) { validator, claim in
         validator.validatePersistentVolumeClaim(claim.json)
       }
       let template = Self.templateWithClaims(of: spec)
-      validator.within("template") { validator in
+      validator.withFieldPath("template") { validator in
         validator.validatePodTemplate(template)
         validator.validateLongRunningTemplate(template, "StatefulSet")
       }
@@ -139,10 +141,10 @@ extension Validator {
 
   private mutating func validatePodManagement(of spec: AppsV1.StatefulSetSpec) {
     switch spec.podManagementPolicy {
-    case "": required("podManagementPolicy")
+    case "": reportRequired("podManagementPolicy")
     case "OrderedReady", "Parallel": break
     case let policy:
-      invalid("podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'")
+      reportInvalid("podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'")
     }
   }
 
@@ -150,18 +152,20 @@ extension Validator {
     let strategy = spec.updateStrategy
     let rolling = strategy.rollingUpdate
     switch strategy.type {
-    case "": required("updateStrategy")
+    case "": reportRequired("updateStrategy")
     case "OnDelete":
       if let rolling {
-        invalid(
+        reportInvalid(
           "updateStrategy.rollingUpdate", rolling.value,
           as: "apps.RollingUpdateStatefulSetStrategy",
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
-      ifObject("updateStrategy.rollingUpdate", rolling) { $0.validateStatefulSetRollingUpdate($1) }
+      withObjectIfPresent("updateStrategy.rollingUpdate", rolling) {
+        $0.validateStatefulSetRollingUpdate($1)
+      }
     default:
-      invalid(
+      reportInvalid(
         "updateStrategy", strategy.value, as: "apps.StatefulSetUpdateStrategy",
         "must be 'RollingUpdate' or 'OnDelete'")
     }
@@ -173,8 +177,8 @@ extension Validator {
     validateNonnegative("partition", rolling.partition)
     guard rolling.maxUnavailable != nil else { return }
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
-    if Self.number(unavailable) == 0 {
-      invalid("maxUnavailable", amount: unavailable, "cannot be 0")
+    if Self.integerOrPercentValue(unavailable) == 0 {
+      reportInvalid("maxUnavailable", amount: unavailable, "cannot be 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -192,7 +196,7 @@ extension Validator {
         "persistentVolumeClaimRetentionPolicy", "minReadySeconds")
     }
     if immutablePart(object) != immutablePart(old) {
-      forbidden("spec", Self.statefulSetImmutableMessage)
+      reportForbidden("spec", Self.statefulSetImmutableMessage)
     }
   }
 
@@ -204,11 +208,11 @@ extension Validator {
     let counts = AppsV1.StatefulSetStatus(status)
     for counter in counters {
       if let count = status[counter]?.int64, count > counts.replicas {
-        invalid(counter, count, "cannot be greater than status.replicas")
+        reportInvalid(counter, count, "cannot be greater than status.replicas")
       }
     }
     if let available = status["availableReplicas"]?.int64, available > counts.readyReplicas {
-      invalid("availableReplicas", available, "cannot be greater than status.readyReplicas")
+      reportInvalid("availableReplicas", available, "cannot be greater than status.readyReplicas")
     }
   }
 
@@ -217,14 +221,14 @@ extension Validator {
   mutating func validateReplicationController(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let labels = spec["selector"]?.object ?? JSONObject()
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateNonnegative("minReadySeconds", of: spec)
-      if labels.isEmpty { validator.required("selector") }
+      if labels.isEmpty { validator.reportRequired("selector") }
       validator.validateNonnegative("replicas", of: spec)
       guard let template = spec["template"]?.object.map({ CoreV1.PodTemplateSpec($0) }) else {
-        return validator.required("template")
+        return validator.reportRequired("template")
       }
-      validator.within("template") { validator in
+      validator.withFieldPath("template") { validator in
         validator.validateControllerLabels(template, labels)
         validator.validatePodTemplate(template)
         validator.validateLongRunningTemplate(template, "ReplicationController")
@@ -244,16 +248,16 @@ extension Validator {
 
   mutating func validatePodTemplateObject(_ object: JSONObject) {
     let template = CoreV1.PodTemplateSpec(value: object["template"])
-    within("template") { $0.validatePodTemplate(template) }
+    withFieldPath("template") { $0.validatePodTemplate(template) }
   }
 
   mutating func validateControllerRevision(_ object: JSONObject) {
-    if object["data"]?.isNull != false { required("data", "data is mandatory") }
+    if object["data"]?.isNull != false { reportRequired("data", "data is mandatory") }
     validateNonnegative("revision", AppsV1.ControllerRevision(object).revision)
   }
 
   mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
-    invalid("data", object["data"], as: "runtime.RawExtension", "field is immutable")
+    reportInvalid("data", object["data"], as: "runtime.RawExtension", "field is immutable")
   }
 }

@@ -11,19 +11,19 @@ extension Validator {
     let group = spec["group"]?.string ?? ""
     let name = AnyKind.Object(object).metadata.name
     if old == nil, name != "\(names["plural"]?.string ?? "").\(group)" {
-      invalid("metadata.name", name, "must be spec.names.plural+\".\"+spec.group")
+      reportInvalid("metadata.name", name, "must be spec.names.plural+\".\"+spec.group")
     }
     let versions = (spec["versions"]?.array ?? []).map { $0.object ?? JSONObject() }
-    within("spec") { validator in
-      validator.validateDefinitionGroup(group)
+    withFieldPath("spec") { validator in
+      validator.validateCRDGroup(group)
       validator.requireOneOf(["Cluster", "Namespaced"], "scope", of: spec)
-      validator.validateDefinitionVersions(versions)
-      validator.within("names") { validator in
+      validator.validateCRDVersions(versions)
+      validator.withFieldPath("names") { validator in
         validator.requireStrings(["plural", "singular", "kind", "listKind"], of: names)
-        validator.validateDefinitionNames(names)
+        validator.validateCRDNames(names)
       }
-      validator.validateSharedParts(of: versions)
-      validator.ifObject("conversion", of: spec) { $0.validateConversion($1) }
+      validator.validateFieldsSharedByVersions(of: versions)
+      validator.withObjectIfPresent("conversion", of: spec) { $0.validateConversion($1) }
     }
     validateStoredVersions(of: object, versions)
     if spec["preserveUnknownFields"] == true {
@@ -34,32 +34,34 @@ extension Validator {
     }
   }
 
-  private mutating func validateDefinitionGroup(_ group: String) {
+  private mutating func validateCRDGroup(_ group: String) {
     let messages = NameSyntax.validateSubdomain(group)
     if group.isEmpty {
-      required("group")
+      reportRequired("group")
     } else if !messages.isEmpty {
-      invalid("group", group, messages.joined(separator: ","))
+      reportInvalid("group", group, messages.joined(separator: ","))
     } else if !group.contains(".") {
-      invalid("group", group, "should be a domain with at least one dot")
+      reportInvalid("group", group, "should be a domain with at least one dot")
     }
   }
 
   /// Checks `spec.names` or `status.acceptedNames`. A missing name is not an error here.
-  mutating func validateDefinitionNames(_ names: JSONObject) {
+  mutating func validateCRDNames(_ names: JSONObject) {
     for field in ["plural", "singular", "kind", "listKind"] {
       guard let name = names[field]?.string, !name.isEmpty else { continue }
       let isKind = field == "kind" || field == "listKind"
       let messages = NameSyntax.validateServiceName(isKind ? name.lowercased() : name)
       guard !messages.isEmpty else { continue }
       let prefix = isKind ? "may have mixed case, but should otherwise match: " : ""
-      invalid(field, name, prefix + messages.joined(separator: ","))
+      reportInvalid(field, name, prefix + messages.joined(separator: ","))
     }
     for field in ["shortNames", "categories"] {
-      forEachString(field, of: names) { $0.invalid(nil, $1, NameSyntax.validateServiceName($1)) }
+      forEachString(field, of: names) {
+        $0.reportInvalid(nil, $1, NameSyntax.validateServiceName($1))
+      }
     }
     if let kind = names["kind"]?.string, !kind.isEmpty, names["listKind"] == names["kind"] {
-      invalid("listKind", kind, "kind and listKind may not be the same")
+      reportInvalid("listKind", kind, "kind and listKind may not be the same")
     }
   }
 
@@ -75,9 +77,9 @@ extension Validator {
     let source = "see https://github.com/kubernetes/enhancements/pull/1111"
     let parts = text.split(separator: "://", maxSplits: 1)
     if text.isEmpty {
-      required("metadata.annotations[\(key)]", "\(prefix), \(source)")
+      reportRequired("metadata.annotations[\(key)]", "\(prefix), \(source)")
     } else if !text.hasPrefix("unapproved"), parts.count < 2 || parts[0].contains(" ") {
-      invalid(
+      reportInvalid(
         "metadata.annotations[\(key)]", text,
         "\(prefix) with either a URL or a reason starting with \"unapproved\", \(source)")
     }
@@ -90,25 +92,25 @@ extension Validator {
     let versions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
     guard conversion["strategy"] == "Webhook" else {
       let detail = "should not be set when strategy is not set to Webhook"
-      if client != nil { forbidden("webhookClientConfig", detail) }
-      if !versions.isEmpty { forbidden("conversionReviewVersions", detail) }
+      if client != nil { reportForbidden("webhookClientConfig", detail) }
+      if !versions.isEmpty { reportForbidden("conversionReviewVersions", detail) }
       return
     }
     if let client {
       validateClientConfiguration("webhookClientConfig", client)
     } else {
-      required("webhookClientConfig", "required when strategy is set to Webhook")
+      reportRequired("webhookClientConfig", "required when strategy is set to Webhook")
     }
     var seen: Set<String> = []
     forEachString("conversionReviewVersions", of: webhook) { validator, version in
       let isNew = seen.insert(version).inserted
-      validator.invalid(
+      validator.reportInvalid(
         nil, version, isNew ? NameSyntax.validateServiceName(version) : ["duplicate version"])
     }
     if versions.isEmpty {
-      required("conversionReviewVersions")
+      reportRequired("conversionReviewVersions")
     } else if seen.isDisjoint(with: ["v1", "v1beta1"]) {
-      invalid(
+      reportInvalid(
         "conversionReviewVersions", list: versions, "must include at least one of v1, v1beta1")
     }
   }
@@ -126,11 +128,11 @@ extension Validator {
     let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
     let known = Set(stored)
     for name in storage.prefix(8) where !known.contains(name) {
-      invalid(field, list: stored, "must have the storage version \(name)")
+      reportInvalid(field, list: stored, "must have the storage version \(name)")
     }
     let names = Set(versions.map { $0["name"]?.string ?? "" })
     for (index, name) in stored.enumerated() where !names.contains(name) {
-      invalid(
+      reportInvalid(
         "\(field)[\(index)]", name,
         "missing from spec.versions; \(name) was previously a storage version, and must remain in "
           + "spec.versions until a storage migration ensures no data remains persisted in \(name) "
@@ -146,10 +148,10 @@ extension Validator {
     }
     let spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateImmutable("group", of: spec, replacing: before)
       if isEstablished { validator.validateImmutable("scope", of: spec, replacing: before) }
-      validator.within("names") { validator in
+      validator.withFieldPath("names") { validator in
         let names = spec["names"]?.object ?? JSONObject()
         let namesBefore = before["names"]?.object ?? JSONObject()
         if isEstablished { validator.validateImmutable("kind", of: names, replacing: namesBefore) }
@@ -171,7 +173,7 @@ extension Validator {
       Base64.decode(bundle(spec))?.text.contains("-----BEGIN CERTIFICATE-----") == true
     }
     guard hasCertificate(old), !bundle(spec).isEmpty, !hasCertificate(spec) else { return }
-    invalid(
+    reportInvalid(
       "spec.conversion.webhookClientConfig.caBundle", bundle(spec),
       "unable to load root certificates: unable to parse bytes as PEM block")
   }

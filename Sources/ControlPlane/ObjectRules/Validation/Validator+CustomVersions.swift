@@ -9,22 +9,22 @@ extension Validator {
   private static let selectableFieldsMax = 8
   private static let deprecationWarningBytesMax = 256
 
-  mutating func validateDefinitionVersions(_ versions: [JSONObject]) {
+  mutating func validateCRDVersions(_ versions: [JSONObject]) {
     for (index, version) in versions.enumerated() where Self.schema(of: version) == nil {
-      required("versions[\(index)].schema.openAPIV3Schema", "schemas are required")
+      reportRequired("versions[\(index)].schema.openAPIV3Schema", "schemas are required")
     }
     let shared = Self.sharedFields(of: versions)
     let names = versions.map { $0["name"]?.string ?? "" }
     for (index, version) in versions.enumerated() {
-      within("versions[\(index)]") { validator in
-        validator.invalid("name", names[index], NameSyntax.validateServiceName(names[index]))
+      withFieldPath("versions[\(index)]") { validator in
+        validator.reportInvalid("name", names[index], NameSyntax.validateServiceName(names[index]))
         validator.validateDeprecation(of: version)
         if !shared.contains("schema") {
           validator.validateSchema(
             of: version, at: "versions[\(index)].schema",
             hasStatus: version["subresources"]?["status"] != nil)
         }
-        validator.validateServingParts(of: version) { !shared.contains($0) }
+        validator.validateSubresourcesAndColumns(of: version) { !shared.contains($0) }
       }
     }
     let written =
@@ -38,18 +38,18 @@ extension Validator {
         "must have exactly one version marked as storage version")
     }
     if let first = names.first, !first.isEmpty {
-      invalid("version", first, NameSyntax.validateServiceName(first))
+      reportInvalid("version", first, NameSyntax.validateServiceName(first))
     }
   }
 
-  mutating func validateSharedParts(of versions: [JSONObject]) {
+  mutating func validateFieldsSharedByVersions(of versions: [JSONObject]) {
     guard let first = versions.first else { return }
     let shared = Self.sharedFields(of: versions)
     if shared.contains("schema") {
       let hasStatus = versions.contains { $0["subresources"]?["status"] != nil }
       validateSchema(of: first, at: "validation", hasStatus: hasStatus)
     }
-    validateServingParts(of: first, where: shared.contains)
+    validateSubresourcesAndColumns(of: first, where: shared.contains)
   }
 
   private static func sharedFields(of versions: [JSONObject]) -> [String] {
@@ -83,26 +83,26 @@ extension Validator {
     let field = "deprecationWarning"
     guard let warning = version[field]?.string else { return }
     guard version["deprecated"] == true else {
-      return invalid(field, warning, "can only be set for deprecated versions")
+      return reportInvalid(field, warning, "can only be set for deprecated versions")
     }
     if warning.utf8.count > Self.deprecationWarningBytesMax {
-      invalid(field, warning, "must be <= \(Self.deprecationWarningBytesMax) characters long")
+      reportInvalid(field, warning, "must be <= \(Self.deprecationWarningBytesMax) characters long")
     }
-    if warning.isEmpty { invalid(field, warning, "must not be an empty string") }
+    if warning.isEmpty { reportInvalid(field, warning, "must not be an empty string") }
     // The warning becomes a response header.
     if let index = Array(warning.utf8).firstIndex(where: { $0 < 0x20 || $0 == 0x7F }) {
-      invalid(
+      reportInvalid(
         field, warning,
         "must only contain printable UTF-8 characters; non-printable character found at index "
           + "\(index)")
     }
   }
 
-  private mutating func validateServingParts(
+  private mutating func validateSubresourcesAndColumns(
     of version: JSONObject, where isIncluded: (String) -> Bool
   ) {
     if isIncluded("subresources"), let scale = version["subresources"]?["scale"]?.object {
-      within("subresources.scale") { $0.validateScalePaths(scale) }
+      withFieldPath("subresources.scale") { $0.validateScalePaths(scale) }
     }
     if isIncluded("additionalPrinterColumns") {
       forEach("additionalPrinterColumns", of: version) { validator, column, _ in
@@ -119,12 +119,12 @@ extension Validator {
     ] {
       let path = scale[field]?.string ?? ""
       if path.isEmpty {
-        if roots.count == 1 { required(field) }
+        if roots.count == 1 { reportRequired(field) }
       } else if !path.hasPrefix(bytes: ".") {
-        invalid(field, path, "must be a simple json path starting with .")
+        reportInvalid(field, path, "must be a simple json path starting with .")
       } else if !roots.contains(where: { path.hasPrefix($0 + ".") }) {
         let fieldPath = (roots.count > 1 ? "either " : "") + roots.joined(separator: " or ")
-        invalid(field, path, "should be a json path under \(fieldPath)")
+        reportInvalid(field, path, "should be a json path under \(fieldPath)")
       }
     }
   }
@@ -135,19 +135,19 @@ extension Validator {
     }
     let types = ["boolean", "date", "integer", "number", "string"]
     let formats = ["byte", "date", "date-time", "double", "float", "int32", "int64", "password"]
-    if (column["name"]?.string ?? "").isEmpty { required("name") }
-    if (column["type"]?.string ?? "").isEmpty { required("type", choicesMessage(types)) }
+    if (column["name"]?.string ?? "").isEmpty { reportRequired("name") }
+    if (column["type"]?.string ?? "").isEmpty { reportRequired("type", choicesMessage(types)) }
     for (field, choices) in [("type", types), ("format", formats)] {
       guard let text = column[field]?.string, !text.isEmpty, !choices.contains(text) else {
         continue
       }
-      invalid(field, text, choicesMessage(choices))
+      reportInvalid(field, text, choicesMessage(choices))
     }
     let path = column["jsonPath"]?.string ?? ""
     if path.isEmpty {
-      required("JSONPath")
+      reportRequired("JSONPath")
     } else if !path.hasPrefix(bytes: ".") {
-      invalid("JSONPath", path, "must be a simple json path starting with .")
+      reportInvalid("JSONPath", path, "must be a simple json path starting with .")
     }
   }
 
@@ -156,21 +156,21 @@ extension Validator {
     var seen: Set<String> = []
     forEach("selectableFields", of: version) { validator, field, _ in
       let path = field["jsonPath"]?.string ?? ""
-      guard !path.isEmpty else { return validator.required("jsonPath") }
+      guard !path.isEmpty else { return validator.reportRequired("jsonPath") }
       switch SchemaPath.resolve(path, in: schema, allowsBrackets: false) {
       case .failure(let fault):
-        validator.invalid("jsonPath", path, "is an invalid path: \(fault.rawValue)")
+        validator.reportInvalid("jsonPath", path, "is an invalid path: \(fault.rawValue)")
       case .success(let found):
         if "\(path).".hasPrefix(".metadata.") {
-          validator.invalid("jsonPath", path, "must not point to fields in metadata")
+          validator.reportInvalid("jsonPath", path, "must not point to fields in metadata")
         }
         if !["string", "boolean", "integer"].contains(found.schema["type"]?.string) {
-          validator.invalid(
+          validator.reportInvalid(
             "jsonPath", path,
             "must point to a field of type string, boolean or integer. Enum string fields and "
               + "strings with formats are allowed.")
         }
-        if !seen.insert(path).inserted { validator.duplicate("jsonPath", path) }
+        if !seen.insert(path).inserted { validator.reportDuplicate("jsonPath", path) }
       }
     }
     validateCount("selectableFields", seen.count, atMost: Self.selectableFieldsMax)

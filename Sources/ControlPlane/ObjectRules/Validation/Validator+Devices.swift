@@ -37,27 +37,28 @@ extension Validator {
     forEach("volumeDevices", container.volumeDevices) { validator, device in
       let name = device.name
       let path = device.devicePath
-      if name.isEmpty { validator.required("name") }
-      if names.contains(name) { validator.invalid("name", name, "must be unique") }
+      if name.isEmpty { validator.reportRequired("name") }
+      if names.contains(name) { validator.reportInvalid("name", name, "must be unique") }
       if !volumes.names.contains(name) {
         validator.report(.notFound, "name", value: GoStringFormatting.quoted(name))
       } else if !volumes.devices.contains(name) {
-        validator.invalid(
+        validator.reportInvalid(
           "name", name,
           "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode")
       }
-      if path.isEmpty { validator.required("devicePath") }
-      if paths.contains(path) { validator.invalid("devicePath", path, "must be unique") }
+      if path.isEmpty { validator.reportRequired("devicePath") }
+      if paths.contains(path) { validator.reportInvalid("devicePath", path, "must be unique") }
       if path.split(byte: "/").contains("..") {
-        validator.invalid("devicePath", path, "can not contain backsteps ('..')")
+        validator.reportInvalid("devicePath", path, "can not contain backsteps ('..')")
       } else {
         paths.insert(path)
       }
       if mounts.contains(name) {
-        validator.invalid("name", name, "must not already exist in volumeMounts")
+        validator.reportInvalid("name", name, "must not already exist in volumeMounts")
       }
       if mountPaths.contains(path) {
-        validator.invalid("devicePath", path, "must not already exist as a path in volumeMounts")
+        validator.reportInvalid(
+          "devicePath", path, "must not already exist as a path in volumeMounts")
       }
       if !name.isEmpty { names.insert(name) }
     }

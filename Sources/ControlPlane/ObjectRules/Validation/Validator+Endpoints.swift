@@ -6,7 +6,7 @@ extension Validator {
   mutating func validateEndpoints(_ object: JSONObject) {
     forEach("subsets", CoreV1.Endpoints(object).subsets) { validator, subset in
       if subset.addresses.isEmpty, subset.notReadyAddresses.isEmpty {
-        validator.required(nil, "must specify `addresses` or `notReadyAddresses`")
+        validator.reportRequired(nil, "must specify `addresses` or `notReadyAddresses`")
       }
       validator.forEach("addresses", subset.addresses) { $0.validateEndpointAddress($1) }
       validator.forEach("notReadyAddresses", subset.notReadyAddresses) {
@@ -15,9 +15,9 @@ extension Validator {
       let requiresNames = subset.ports.count > 1
       validator.forEach("ports", subset.ports) { validator, port in
         if port.name.isEmpty {
-          if requiresNames { validator.required("name") }
+          if requiresNames { validator.reportRequired("name") }
         } else {
-          validator.invalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
+          validator.reportInvalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
         }
         validator.validatePortNumber("port", port.port)
         validator.requireOneOf(Self.protocols, "protocol", port.protocol)
@@ -29,7 +29,7 @@ extension Validator {
   private mutating func validateEndpointAddress(_ address: CoreV1.EndpointAddress) {
     if !AddressSyntax.isAddress(address.ip) { reportInvalidAddress(address.ip, "ip") }
     if !address.hostname.isEmpty {
-      invalid("hostname", address.hostname, NameSyntax.validateDNS1123Label(address.hostname))
+      reportInvalid("hostname", address.hostname, NameSyntax.validateDNS1123Label(address.hostname))
     }
     validateSubdomain("nodeName", address.nodeName)
     validateNonSpecialAddress(address.ip, "ip", isOnNode: address.nodeName != nil)
@@ -37,7 +37,7 @@ extension Validator {
 
   mutating func validateSubdomain(_ field: String, _ name: String?) {
     guard let name else { return }
-    invalid(field, name, NameSyntax.validateSubdomain(name))
+    reportInvalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
   // MARK: - Slices
@@ -55,9 +55,9 @@ extension Validator {
       validator.validateSliceAddresses(endpoint.addresses, type, isOnNode: endpoint.nodeName != nil)
       validator.validateSubdomain("nodeName", endpoint.nodeName)
       if let host = endpoint.hostname {
-        validator.invalid("hostname", host, NameSyntax.validateDNS1123Label(host))
+        validator.reportInvalid("hostname", host, NameSyntax.validateDNS1123Label(host))
       }
-      validator.ifObject("hints", endpoint.hints) { $0.validateHints($1) }
+      validator.withObjectIfPresent("hints", endpoint.hints) { $0.validateHints($1) }
     }
     validateSlicePorts(slice.ports)
   }
@@ -70,8 +70,8 @@ extension Validator {
       validateCount(field, list.count, atMost: 8)
       var names: Set<String> = []
       forEach(field, list) { validator, name in
-        validator.invalid("name", name, syntax(name))
-        if !names.insert(name).inserted { validator.duplicate("name", name) }
+        validator.reportInvalid("name", name, syntax(name))
+        if !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       }
     }
   }
@@ -79,8 +79,8 @@ extension Validator {
   private mutating func validateSliceAddresses(
     _ addresses: [String], _ type: String, isOnNode: Bool
   ) {
-    within("addresses") { validator in
-      if addresses.isEmpty { validator.required(nil, "must contain at least 1 address") }
+    withFieldPath("addresses") { validator in
+      if addresses.isEmpty { validator.reportRequired(nil, "must contain at least 1 address") }
       validator.validateCount(nil, addresses.count, atMost: Self.addressesMax)
       // Kubernetes reports the path of the list, not of the element.
       for text in addresses {
@@ -88,11 +88,11 @@ extension Validator {
         case "IPv4", "IPv6":
           let isIPv4 = AddressLiteral(text)?.isIPv4
           if isIPv4 != (type == "IPv4") {
-            validator.invalid(nil, text, "must be an \(type) address")
+            validator.reportInvalid(nil, text, "must be an \(type) address")
           }
           if isIPv4 != nil { validator.validateNonSpecialAddress(text, isOnNode: isOnNode) }
         case "FQDN":
-          validator.invalid(nil, text, NameSyntax.validateSubdomain(text))
+          validator.reportInvalid(nil, text, NameSyntax.validateSubdomain(text))
         default: break
         }
       }
@@ -105,9 +105,9 @@ extension Validator {
     forEach("ports", ports) { validator, port in
       let name = port.name ?? ""
       if !name.isEmpty {
-        validator.invalid("name", name, NameSyntax.validateDNS1123Label(name))
+        validator.reportInvalid("name", name, NameSyntax.validateDNS1123Label(name))
       }
-      if !names.insert(name).inserted { validator.duplicate("name", name) }
+      if !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       validator.requireOneOf(Self.protocols, "protocol", port.protocol)
       validator.validateQualifiedName("appProtocol", port.appProtocol)
     }

@@ -14,7 +14,7 @@ extension Validator {
 
   mutating func validateManagedBy(of spec: BatchV1.JobSpec) {
     guard let name = spec.managedBy else { return }
-    invalid("managedBy", name, NameSyntax.validateDomainPath(name))
+    reportInvalid("managedBy", name, NameSyntax.validateDomainPath(name))
     if name.utf8.count > 63 { report(.tooLong, "managedBy", "may not be more than 63 bytes") }
   }
 
@@ -23,34 +23,34 @@ extension Validator {
     guard spec.completionMode == "Indexed" else {
       for field in ["backoffLimitPerIndex", "maxFailedIndexes"] {
         if let number = spec.json[field]?.int64 {
-          invalid(field, number, "requires indexed completion mode")
+          reportInvalid(field, number, "requires indexed completion mode")
         }
       }
       return
     }
     let completions = spec.completions
-    if completions == nil { required("completions", "when completion mode is Indexed") }
+    if completions == nil { reportRequired("completions", "when completion mode is Indexed") }
     let parallelism = spec.parallelism
     if let parallelism, parallelism > Self.indexedParallelismMax {
-      invalid(
+      reportInvalid(
         "parallelism", parallelism,
         "must be less than or equal to \(Self.indexedParallelismMax) when completion mode is "
           + "Indexed")
     }
     let failed = spec.maxFailedIndexes
     if let failed, let completions, failed > completions {
-      invalid("maxFailedIndexes", failed, "must be less than or equal to completions")
+      reportInvalid("maxFailedIndexes", failed, "must be less than or equal to completions")
     }
     guard let completions, completions > Self.completionsSoftMax, spec.backoffLimitPerIndex != nil
     else { return }
     if failed == nil {
-      required(
+      reportRequired(
         "maxFailedIndexes", "must be specified when completions is above \(Self.completionsSoftMax)"
       )
     }
     for (field, number) in [("parallelism", parallelism), ("maxFailedIndexes", failed)] {
       guard let number, number > Self.manyCompletionsMax else { continue }
-      invalid(
+      reportInvalid(
         field, number,
         "must be less than or equal to \(Self.manyCompletionsMax) when completions are above "
           + "\(Self.completionsSoftMax) and used with backoff limit per index")
@@ -58,12 +58,14 @@ extension Validator {
   }
 
   mutating func validateJobPolicies(of spec: BatchV1.JobSpec) {
-    ifObject("podFailurePolicy", spec.podFailurePolicy) { $0.validateFailurePolicy($1, spec) }
+    withObjectIfPresent("podFailurePolicy", spec.podFailurePolicy) {
+      $0.validateFailurePolicy($1, spec)
+    }
     if let policy = spec.successPolicy {
       if spec.completionMode == "Indexed" {
-        within("successPolicy") { $0.validateSuccessPolicy(policy, spec) }
+        withFieldPath("successPolicy") { $0.validateSuccessPolicy(policy, spec) }
       } else {
-        invalid(
+        reportInvalid(
           "successPolicy", policy.value, as: "batch.SuccessPolicy",
           "requires indexed completion mode")
       }
@@ -94,15 +96,15 @@ extension Validator {
   ) {
     requireEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", rule.action)
     if rule.action == "FailIndex", spec.backoffLimitPerIndex == nil {
-      invalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
+      reportInvalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
     }
     let codes = rule.onExitCodes
     let conditions = rule.onPodConditions
-    ifObject("onExitCodes", codes) { $0.validateExitCodes($1, containers: containers) }
+    withObjectIfPresent("onExitCodes", codes) { $0.validateExitCodes($1, containers: containers) }
     validateCount("onPodConditions", conditions.count, atMost: Self.rulesMax)
     forEach("onPodConditions", conditions) { validator, pattern in
       let type = pattern.type
-      validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
+      validator.reportInvalid("type", type, NameSyntax.validateQualifiedName(type))
       validator.requireEnum(["False", "True", "Unknown"], "status", pattern.status)
     }
     if codes != nil, !conditions.isEmpty {
@@ -118,7 +120,7 @@ extension Validator {
   ) {
     requireEnum(["In", "NotIn"], "operator", codes.operator)
     if let name = codes.containerName, !containers.contains(name) {
-      invalid(
+      reportInvalid(
         "containerName", name,
         "must be one of the container or initContainer names in the pod template")
     }
@@ -131,7 +133,7 @@ extension Validator {
     var seen: Set<Int64> = []
     for (position, value) in values.enumerated() {
       if value == 0, codes.operator == "In" {
-        invalid("values[\(position)]", value, "must not be 0 for the In operator")
+        reportInvalid("values[\(position)]", value, "must not be 0 for the In operator")
       }
       if !seen.insert(value).inserted {
         report(.duplicate, "values[\(position)]", value: String(value))
@@ -143,7 +145,7 @@ extension Validator {
   /// Requires a string field with one of these values.
   private mutating func requireEnum(_ values: [String], _ field: String, _ text: String) {
     guard text.isEmpty else { return validateOneOf(values, field, text) }
-    required(
+    reportRequired(
       field, "valid values: [\(values.map(GoStringFormatting.quoted).joined(separator: " "))]")
   }
 
@@ -154,7 +156,7 @@ extension Validator {
   ) {
     let rules = policy.rules
     if rules.isEmpty {
-      required(
+      reportRequired(
         "rules", "at least one rules must be specified when the successPolicy is specified")
     }
     validateCount("rules", policy.rules.count, atMost: Self.rulesMax)
@@ -168,25 +170,25 @@ extension Validator {
     let indexes = rule.succeededIndexes
     let count = rule.succeededCount
     if indexes == nil, count == nil {
-      required(nil, "at least one of succeededCount or succeededIndexes must be specified")
+      reportRequired(nil, "at least one of succeededCount or succeededIndexes must be specified")
     }
     var total: Int64?
     if let indexes {
       do throws(JobIndexes.ParseError) {
         total = try JobIndexes(indexes, completions: completions).count
       } catch {
-        invalid("succeededIndexes", indexes, "error parsing succeededIndexes: \(error.text)")
+        reportInvalid("succeededIndexes", indexes, "error parsing succeededIndexes: \(error.text)")
       }
     }
     guard let count else { return }
     validateNonnegative("succeededCount", count)
     if count > completions {
-      invalid(
+      reportInvalid(
         "succeededCount", count,
         "must be less than or equal to \(completions) (the number of specified completions)")
     }
     if let total, count > total {
-      invalid(
+      reportInvalid(
         "succeededCount", count,
         "must be less than or equal to \(total) (the number of indexes in the specified "
           + "succeededIndexes field)")

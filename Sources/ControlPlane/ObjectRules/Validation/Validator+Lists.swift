@@ -19,27 +19,28 @@ extension Validator {
     var names: Set<String> = []
     forEach(field, elements) { validator, element in
       let name = element.json["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.validateDNSLabel(name))
+      validator.reportInvalid("name", name, NameSyntax.validateDNSLabel(name))
       body(&validator, element)
-      if !names.insert(name).inserted { validator.duplicate(nil, name) }
+      if !names.insert(name).inserted { validator.reportDuplicate(nil, name) }
     }
   }
 
   mutating func requireName(_ field: String, _ name: String, _ syntax: (String) -> [String]) {
-    if name.isEmpty { required(field) } else { invalid(field, name, syntax(name)) }
+    if name.isEmpty { reportRequired(field) } else { reportInvalid(field, name, syntax(name)) }
   }
 
   mutating func requireStrings(_ fields: [String], of parent: JSONObject) {
-    for field in fields where (parent[field]?.string ?? "").isEmpty { required(field) }
+    for field in fields where (parent[field]?.string ?? "").isEmpty { reportRequired(field) }
   }
 
   mutating func requireLists(_ fields: [String], of parent: JSONObject) {
-    for field in fields where (parent[field]?.array ?? []).isEmpty { required(field) }
+    for field in fields where (parent[field]?.array ?? []).isEmpty { reportRequired(field) }
   }
 
   mutating func validateRange(_ range: ClosedRange<Int64>, _ field: String, of parent: JSONObject) {
     guard let number = parent[field]?.int64, !range.contains(number) else { return }
-    invalid(field, number, "must be between \(range.lowerBound) and \(range.upperBound), inclusive")
+    reportInvalid(
+      field, number, "must be between \(range.lowerBound) and \(range.upperBound), inclusive")
   }
 
   /// Checks a reference to an object by API group, kind and name.
@@ -58,13 +59,13 @@ extension Validator {
     for field in fields {
       guard let object = parent[field]?.object else { continue }
       if isFound {
-        forbidden(field, "may not specify more than 1 \(noun)")
+        reportForbidden(field, "may not specify more than 1 \(noun)")
       } else {
         body(&self, field, object)
       }
       isFound = true
     }
-    if !isFound { required(nil, "must specify a \(noun)") }
+    if !isFound { reportRequired(nil, "must specify a \(noun)") }
   }
 
   /// Returns the one field that is set. Reports an error unless exactly one is set.
@@ -73,9 +74,9 @@ extension Validator {
     guard set.count != 1 else { return set[0] }
     let detail = "must have exactly one of " + fields.map { "`\($0)`" }.joined(separator: ", ")
     if set.isEmpty {
-      required(nil, detail)
+      reportRequired(nil, detail)
     } else {
-      invalid(nil, set.joined(separator: ", "), detail)
+      reportInvalid(nil, set.joined(separator: ", "), detail)
     }
     return nil
   }

@@ -6,7 +6,7 @@ import Objects
 extension Validator {
   mutating func validateMetadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
     let meta = AnyKind.Object(object).metadata
-    within("metadata") { validator in
+    withFieldPath("metadata") { validator in
       validator.validateNames(meta, kind, rules)
       validator.validateNonnegative("generation", meta.generation)
       validator.validateLabels("labels", meta.labels)
@@ -19,15 +19,16 @@ extension Validator {
 
   private mutating func validateNames(_ meta: MetaV1.ObjectMeta, _ kind: Kind, _ rules: KindRules) {
     if meta.name.isEmpty {
-      required("name", "name or generateName is required")
+      reportRequired("name", "name or generateName is required")
     } else {
-      invalid("name", meta.name, rules.name(meta.name))
+      reportInvalid("name", meta.name, rules.name(meta.name))
     }
     let namespace = meta.namespace
     switch (kind.isNamespaced, namespace.isEmpty) {
-    case (true, true): required("namespace")
-    case (true, false): invalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
-    case (false, false): forbidden("namespace", "not allowed on this type")
+    case (true, true): reportRequired("namespace")
+    case (true, false):
+      reportInvalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
+    case (false, false): reportForbidden("namespace", "not allowed on this type")
     case (false, true): break
     }
   }
@@ -35,9 +36,9 @@ extension Validator {
   /// Errors have the path of the map, not of the entry.
   mutating func validateLabels(_ field: String, _ labels: StringMap) {
     for member in labels.json.members {
-      invalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
+      reportInvalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
       guard let value = member.value.string else { continue }
-      invalid(field, value, NameSyntax.validateLabelValue(value))
+      reportInvalid(field, value, NameSyntax.validateLabelValue(value))
     }
   }
 
@@ -46,7 +47,7 @@ extension Validator {
   mutating func validateAnnotations(_ annotations: StringMap) {
     var bytes = 0
     for member in annotations.json.members {
-      invalid(
+      reportInvalid(
         "annotations", member.name, NameSyntax.validateQualifiedName(member.name.lowercased()))
       bytes += member.name.utf8.count + (member.value.string?.utf8.count ?? 0)
     }
@@ -58,17 +59,17 @@ extension Validator {
   /// Errors have the path of the list, not of the element.
   private mutating func validateOwners(of meta: MetaV1.ObjectMeta) {
     let owners = meta.ownerReferences
-    within("ownerReferences") { validator in
+    withFieldPath("ownerReferences") { validator in
       for owner in owners {
         let version = owner.apiVersion
         if version.isEmpty {
-          validator.invalid("apiVersion", version, "version must not be empty")
+          validator.reportInvalid("apiVersion", version, "version must not be empty")
         }
         for field in ["kind", "name", "uid"] where (owner.json[field]?.string ?? "").isEmpty {
-          validator.invalid(field, "", "\(field) must not be empty")
+          validator.reportInvalid(field, "", "\(field) must not be empty")
         }
         if version == "v1", owner.kind == "Event" {
-          validator.invalid(
+          validator.reportInvalid(
             nil, owner.value, as: "v1.OwnerReference",
             "\(version), Kind=Event is disallowed from being an owner")
         }
@@ -90,17 +91,17 @@ extension Validator {
   /// finalizer has no domain.
   private mutating func validateFinalizers(_ finalizers: [String], needDomains: Bool) {
     for (position, finalizer) in finalizers.enumerated() {
-      invalid("finalizers", finalizer, NameSyntax.validateQualifiedName(finalizer))
+      reportInvalid("finalizers", finalizer, NameSyntax.validateQualifiedName(finalizer))
       if needDomains, !finalizer.utf8.contains(UInt8(ascii: "/")),
         !Self.standardFinalizers.contains(finalizer)
       {
-        invalid(
+        reportInvalid(
           "finalizers[\(position)]", finalizer,
           "name is neither a standard finalizer name nor is it fully qualified")
       }
     }
     if finalizers.contains("orphan"), finalizers.contains("foregroundDeletion") {
-      invalid(
+      reportInvalid(
         "finalizers", list: finalizers, "finalizer orphan and foregroundDeletion cannot be both set"
       )
     }
@@ -114,10 +115,10 @@ extension Validator {
     let before = Set(meta.finalizers)
     let added = AnyKind.Object(object).metadata.finalizers.filter { !before.contains($0) }
     guard !added.isEmpty else { return }
-    within("metadata") { validator in
+    withFieldPath("metadata") { validator in
       // In Kubernetes, both the registry and the kind's own validation report this error.
       for _ in 0..<2 {
-        validator.forbidden(
+        validator.reportForbidden(
           "finalizers",
           "no new finalizers can be added if the object is being deleted, found new finalizers "
             + GoStringFormatting.formatList(added))

@@ -11,7 +11,7 @@ extension Validator {
     guard let annotation = ingress.metadata.annotations[Self.ingressClassKey],
       let name = ingress.spec.ingressClassName, name != annotation
     else { return }
-    invalid(
+    reportInvalid(
       "annotations.\(Self.ingressClassKey)", annotation,
       "must match `ingressClassName` when both are specified")
   }
@@ -23,10 +23,12 @@ extension Validator {
         .invalid, "spec", value: "[]networking.IngressRule(nil)",
         "either `defaultBackend` or `rules` must be specified")
     }
-    within("spec") { validator in
-      validator.ifObject("defaultBackend", spec.defaultBackend) { $0.validateBackend($1) }
+    withFieldPath("spec") { validator in
+      validator.withObjectIfPresent("defaultBackend", spec.defaultBackend) {
+        $0.validateBackend($1)
+      }
       validator.forEach("tls", spec.tls) { validator, tls in
-        validator.forEach("hosts", tls.hosts) { $0.invalid(nil, $1, Self.hostErrors($1)) }
+        validator.forEach("hosts", tls.hosts) { $0.reportInvalid(nil, $1, Self.hostErrors($1)) }
         if !tls.secretName.isEmpty { validator.validateSubdomain("secretName", tls.secretName) }
       }
       validator.forEach("rules", spec.rules) { $0.validateIngressRule($1) }
@@ -41,54 +43,56 @@ extension Validator {
   private mutating func validateIngressRule(_ rule: NetworkingV1.IngressRule) {
     if !rule.host.isEmpty {
       if AddressSyntax.isAddress(rule.host) {
-        invalid("host", rule.host, "must be a DNS name, not an IP address")
+        reportInvalid("host", rule.host, "must be a DNS name, not an IP address")
       }
-      invalid("host", rule.host, Self.hostErrors(rule.host))
+      reportInvalid("host", rule.host, Self.hostErrors(rule.host))
     }
-    ifObject("http", rule.http) { validator, http in
-      if http.paths.isEmpty { validator.required("paths") }
+    withObjectIfPresent("http", rule.http) { validator, http in
+      if http.paths.isEmpty { validator.reportRequired("paths") }
       validator.forEach("paths", http.paths) { $0.validateIngressPath($1) }
     }
   }
 
   private mutating func validateIngressPath(_ path: NetworkingV1.HTTPIngressPath) {
     guard let type = path.pathType else {
-      return required("pathType", "pathType must be specified")
+      return reportRequired("pathType", "pathType must be specified")
     }
     let text = path.path
     switch type {
     case "Exact", "Prefix":
-      if !text.hasPrefix(bytes: "/") { invalid("path", text, "must be an absolute path") }
+      if !text.hasPrefix(bytes: "/") { reportInvalid("path", text, "must be an absolute path") }
       for part in ["//", "/./", "/../", "%2f", "%2F"] where text.contains(bytes: part) {
-        invalid("path", text, "must not contain '\(part)'")
+        reportInvalid("path", text, "must not contain '\(part)'")
       }
       for end in ["/..", "/."] where text.hasSuffix(bytes: end) {
-        invalid("path", text, "cannot end with '\(end)'")
+        reportInvalid("path", text, "cannot end with '\(end)'")
       }
     case "ImplementationSpecific":
       if !text.isEmpty, !text.hasPrefix(bytes: "/") {
-        invalid("path", text, "must be an absolute path")
+        reportInvalid("path", text, "must be an absolute path")
       }
-    default: unsupported("pathType", type, ["Exact", "ImplementationSpecific", "Prefix"])
+    default: reportUnsupported("pathType", type, ["Exact", "ImplementationSpecific", "Prefix"])
     }
-    within("backend") { $0.validateBackend(path.backend) }
+    withFieldPath("backend") { $0.validateBackend(path.backend) }
   }
 
   private mutating func validateBackend(_ backend: NetworkingV1.IngressBackend) {
     let service = backend.service
     if let resource = backend.resource {
-      if service != nil { invalid(nil, "", "cannot set both resource and service backends") }
-      return within("resource") { $0.validateTypedReference(resource.json) }
+      if service != nil { reportInvalid(nil, "", "cannot set both resource and service backends") }
+      return withFieldPath("resource") { $0.validateTypedReference(resource.json) }
     }
-    guard let service else { return invalid(nil, "", "resource or service backend is required") }
+    guard let service else {
+      return reportInvalid(nil, "", "resource or service backend is required")
+    }
     requireName("service.name", service.name, NameSyntax.validateDNSLabel)
     let portName = service.port.name
     let number = service.port.number
     switch (portName.isEmpty, number == 0) {
-    case (false, false): invalid(nil, "", "cannot set both port name & port number")
-    case (true, true): required(nil, "port name or number is required")
+    case (false, false): reportInvalid(nil, "", "cannot set both port name & port number")
+    case (true, true): reportRequired(nil, "port name or number is required")
     case (false, true):
-      invalid("service.port.name", portName, NameSyntax.validatePortName(portName))
+      reportInvalid("service.port.name", portName, NameSyntax.validatePortName(portName))
     case (true, false): validatePortNumber("service.port.number", number)
     }
   }
@@ -97,31 +101,31 @@ extension Validator {
 
   mutating func validateIngressClass(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       let controller = spec["controller"]?.string ?? ""
       if controller.isEmpty {
-        validator.required("controller")
+        validator.reportRequired("controller")
       } else if controller.utf8.count > 250 {
         validator.report(.tooLong, "controller", "may not be more than 250 bytes")
       } else {
-        validator.invalid("controller", controller, NameSyntax.validateDomainPath(controller))
+        validator.reportInvalid("controller", controller, NameSyntax.validateDomainPath(controller))
       }
-      validator.ifObject("parameters", of: spec) { validator, parameters in
+      validator.withObjectIfPresent("parameters", of: spec) { validator, parameters in
         validator.validateTypedReference(parameters)
         validator.requireOneOf(["Cluster", "Namespace"], "scope", of: parameters)
         let namespace = parameters["namespace"]?.string
         if parameters["scope"] == "Namespace", (namespace ?? "").isEmpty {
-          validator.required("namespace", "`parameters.scope` is set to 'Namespace'")
+          validator.reportRequired("namespace", "`parameters.scope` is set to 'Namespace'")
         }
         if parameters["scope"] == "Cluster", namespace != nil {
-          validator.forbidden("namespace", "`parameters.scope` is set to 'Cluster'")
+          validator.reportForbidden("namespace", "`parameters.scope` is set to 'Cluster'")
         }
       }
     }
   }
 
   mutating func validateIngressClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    within("spec") {
+    withFieldPath("spec") {
       $0.validateImmutable(
         "controller", of: object["spec"]?.object ?? JSONObject(),
         replacing: old["spec"]?.object ?? JSONObject())
@@ -132,8 +136,8 @@ extension Validator {
 
   mutating func validateNetworkPolicy(_ object: JSONObject) {
     let spec = NetworkingV1.NetworkPolicy(object).spec
-    within("spec") { validator in
-      validator.within("podSelector") { $0.validateLabelSelector(spec.podSelector) }
+    withFieldPath("spec") { validator in
+      validator.withFieldPath("podSelector") { $0.validateLabelSelector(spec.podSelector) }
       validator.validateNetworkPolicyRules(
         "ingress", spec.ingress.map { ($0.ports, $0.from) }, peers: "from")
       validator.validateNetworkPolicyRules(
@@ -179,41 +183,43 @@ extension Validator {
       validatePortNumber("port", Int64(number))
       guard let end else { return }
       if end < Int64(number) {
-        invalid("endPort", end, "must be greater than or equal to `port`")
+        reportInvalid("endPort", end, "must be greater than or equal to `port`")
       }
       validatePortNumber("endPort", end)
     case .string(let name):
       if let end {
-        invalid("endPort", end, "may not be specified when `port` is non-numeric")
+        reportInvalid("endPort", end, "may not be specified when `port` is non-numeric")
       }
-      invalid("port", name, NameSyntax.validatePortName(name))
+      reportInvalid("port", name, NameSyntax.validatePortName(name))
     case nil:
       if let end {
-        invalid("endPort", end, "may not be specified when `port` is not specified")
+        reportInvalid("endPort", end, "may not be specified when `port` is not specified")
       }
     }
   }
 
   private mutating func validateNetworkPolicyPeer(_ peer: NetworkingV1.NetworkPolicyPeer) {
-    ifObject("podSelector", peer.podSelector) { $0.validateLabelSelector($1) }
-    ifObject("namespaceSelector", peer.namespaceSelector) { $0.validateLabelSelector($1) }
-    ifObject("ipBlock", peer.ipBlock) { $0.validateIPBlock($1) }
+    withObjectIfPresent("podSelector", peer.podSelector) { $0.validateLabelSelector($1) }
+    withObjectIfPresent("namespaceSelector", peer.namespaceSelector) {
+      $0.validateLabelSelector($1)
+    }
+    withObjectIfPresent("ipBlock", peer.ipBlock) { $0.validateIPBlock($1) }
     let hasSelector = peer.podSelector != nil || peer.namespaceSelector != nil
     if !hasSelector, peer.ipBlock == nil {
-      required(nil, "must specify a peer")
+      reportRequired(nil, "must specify a peer")
     } else if hasSelector, peer.ipBlock != nil {
-      forbidden(nil, "may not specify both ipBlock and another peer")
+      reportForbidden(nil, "may not specify both ipBlock and another peer")
     }
   }
 
   private mutating func validateIPBlock(_ block: NetworkingV1.IPBlock) {
     let text = block.cidr
-    if text.isEmpty { return required("cidr") }
+    if text.isEmpty { return reportRequired("cidr") }
     guard let network = CIDRLiteral(text) else { return reportInvalidNetwork(text, "cidr") }
     forEach("except", block.except) { validator, text in
       guard let except = CIDRLiteral(text) else { return validator.reportInvalidNetwork(text) }
       if !network.contains(except.base) || network.length >= except.length {
-        validator.invalid(nil, text, "must be a strict subset of `cidr`")
+        validator.reportInvalid(nil, text, "must be a strict subset of `cidr`")
       }
     }
   }

@@ -6,37 +6,38 @@ import Objects
 extension Validator {
   private static let profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"]
 
-  mutating func validateProfiles(
+  mutating func validateSeccompAndAppArmorProfiles(
     _ seccomp: CoreV1.SeccompProfile?, _ appArmor: CoreV1.AppArmorProfile?
   ) {
-    ifObject("seccompProfile", seccomp) { validator, profile in
+    withObjectIfPresent("seccompProfile", seccomp) { validator, profile in
       validator.validateProfileType(profile.type, "seccompProfile")
       let path = profile.localhostProfile
       if profile.type == "Localhost" {
         if let path {
           validator.validateDescendingPath("localhostProfile", path)
         } else {
-          validator.required("localhostProfile", "must be set when seccomp type is Localhost")
+          validator.reportRequired("localhostProfile", "must be set when seccomp type is Localhost")
         }
       } else if let path {
-        validator.invalid(
+        validator.reportInvalid(
           "localhostProfile", path, "can only be set when seccomp type is Localhost")
       }
     }
-    ifObject("appArmorProfile", appArmor) { validator, profile in
+    withObjectIfPresent("appArmorProfile", appArmor) { validator, profile in
       validator.validateProfileType(profile.type, "appArmorProfile")
       let name = profile.localhostProfile
       switch profile.type {
       case "Localhost":
         let trimmed = (name ?? "").trimmingSpaces
         if trimmed.isEmpty {
-          validator.required("localhostProfile", "must be set when AppArmor type is Localhost")
+          validator.reportRequired(
+            "localhostProfile", "must be set when AppArmor type is Localhost")
         } else if let name, trimmed != name {
-          validator.invalid("localhostProfile", name, "must not be padded with whitespace")
+          validator.reportInvalid("localhostProfile", name, "must not be padded with whitespace")
         }
       case "RuntimeDefault", "Unconfined":
         if let name {
-          validator.invalid(
+          validator.reportInvalid(
             "localhostProfile", name, "can only be set when AppArmor type is Localhost")
         }
       default: break
@@ -46,7 +47,7 @@ extension Validator {
 
   private mutating func validateProfileType(_ type: String, _ field: String) {
     if type.isEmpty {
-      required("type", "type is required when \(field) is set")
+      reportRequired("type", "type is required when \(field) is set")
     } else {
       validateOneOf(Self.profileTypes, "type", type)
     }
@@ -62,14 +63,14 @@ extension Validator {
     forEach("sysctls", context.sysctls) { validator, sysctl in
       let name = sysctl.name
       if name.isEmpty {
-        validator.required("name")
+        validator.reportRequired("name")
       } else if !SysctlSyntax.isName(name) {
-        validator.invalid(
+        validator.reportInvalid(
           "name", name,
           "must have at most \(SysctlSyntax.bytesMax) characters and match regex "
             + SysctlSyntax.pattern)
       } else if !names.insert(name).inserted {
-        validator.duplicate("name", name)
+        validator.reportDuplicate("name", name)
       }
     }
   }
@@ -89,13 +90,14 @@ extension Validator {
       for (list, containers) in spec.containerLists + [("ephemeralContainers", ephemeral)] {
         forEach(list, containers) { validator, container in
           guard container.securityContext?.procMount == "Unmasked" else { return }
-          validator.invalid("securityContext.procMount", "Unmasked", "needs `hostUsers: false`")
+          validator.reportInvalid(
+            "securityContext.procMount", "Unmasked", "needs `hostUsers: false`")
         }
       }
       return
     }
     for field in ["hostNetwork", "hostPID", "hostIPC"] where spec.json[field]?.bool == true {
-      forbidden(field, "when hostUsers is false")
+      reportForbidden(field, "when hostUsers is false")
     }
   }
 
@@ -115,19 +117,19 @@ extension Validator {
   private mutating func validateWindowsPod(_ spec: CoreV1.PodSpec) {
     // For these two fields, Kubernetes distinguishes false from unset.
     for field in ["hostUsers", "shareProcessNamespace"] where spec.json[field]?.bool != nil {
-      forbidden(field, Self.notForWindows)
+      reportForbidden(field, Self.notForWindows)
     }
     for field in ["hostPID", "hostIPC"] where spec.json[field]?.bool == true {
-      forbidden(field, Self.notForWindows)
+      reportForbidden(field, Self.notForWindows)
     }
     for field in Self.linuxPodSecurity where spec.securityContext?.json[field]?.isNull == false {
-      forbidden("securityContext.\(field)", Self.notForWindows)
+      reportForbidden("securityContext.\(field)", Self.notForWindows)
     }
     for (list, containers) in spec.containerLists.reversed() {
       forEach(list, containers) { validator, container in
         let context = container.securityContext?.json
         for field in Self.linuxContainerSecurity where context?[field]?.isNull == false {
-          validator.forbidden("securityContext.\(field)", Self.notForWindows)
+          validator.reportForbidden("securityContext.\(field)", Self.notForWindows)
         }
       }
     }
@@ -138,9 +140,9 @@ extension Validator {
     let name = system.name
     let supported = ["linux", "windows"]
     if name.isEmpty {
-      required("os.name", "cannot be empty")
+      reportRequired("os.name", "cannot be empty")
     } else if !supported.contains(name) {
-      unsupported("os", name, supported)
+      reportUnsupported("os", name, supported)
     } else if name == "windows" {
       validateWindowsPod(spec)
     }
@@ -151,7 +153,7 @@ extension Validator {
     var names: Set<String> = []
     for (position, policy) in container.resizePolicy.enumerated() {
       let name = policy.resourceName
-      if !names.insert(name).inserted { duplicate("resizePolicy[\(position)]", name) }
+      if !names.insert(name).inserted { reportDuplicate("resizePolicy[\(position)]", name) }
       requireOneOf(["cpu", "memory"], "resizePolicy", name)
       requireOneOf(["NotRequired", "RestartContainer"], "resizePolicy", policy.restartPolicy)
     }

@@ -17,7 +17,7 @@ extension Validator {
     if spec.hostNetwork { validateHostNetworkPorts(of: spec, isTemplate: isTemplate) }
     validatePodSecurityContext(of: spec)
     validateHostUsers(of: spec)
-    ifObject("affinity", spec.affinity) { $0.validateAffinity($1) }
+    withObjectIfPresent("affinity", spec.affinity) { $0.validateAffinity($1) }
     validateDNSConfig(of: spec)
     forEach("readinessGates", spec.readinessGates) { validator, gate in
       validator.validateQualifiedName("conditionType", gate.conditionType)
@@ -28,19 +28,19 @@ extension Validator {
     validateHostnameOverride(of: spec)
     validateResourceClaims(of: spec)
     if let deadline = spec.activeDeadlineSeconds, !(1...Int64(Int32.max)).contains(deadline) {
-      invalid(
+      reportInvalid(
         "activeDeadlineSeconds", deadline, "must be between 1 and 2147483647, inclusive")
     }
     validateTolerations(spec.tolerations)
     forEach("hostAliases", spec.hostAliases) { validator, alias in
       if !AddressSyntax.isAddress(alias.ip) { validator.reportInvalidAddress(alias.ip, "ip") }
       validator.forEach("hostnames", alias.hostnames) {
-        $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
+        $0.reportInvalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
     validateOneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", spec.preemptionPolicy)
     validateOverhead("overhead", of: spec.json)
-    ifObject("resources", spec.resources) { $0.validatePodResources($1, of: spec) }
+    withObjectIfPresent("resources", spec.resources) { $0.validatePodResources($1, of: spec) }
     validateOperatingSystem(of: spec)
   }
 
@@ -48,11 +48,11 @@ extension Validator {
   private mutating func validatePodNames(of spec: CoreV1.PodSpec) {
     for field in ["serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName"] {
       guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.validateSubdomain(name))
+      reportInvalid(field, name, NameSyntax.validateSubdomain(name))
     }
     for field in ["hostname", "subdomain"] {
       guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.validateDNSLabel(name))
+      reportInvalid(field, name, NameSyntax.validateDNSLabel(name))
     }
   }
 
@@ -60,31 +60,32 @@ extension Validator {
     let field = "hostnameOverride"
     guard let name = spec.hostnameOverride else { return }
     for other in ["setHostnameAsFQDN", "hostNetwork"] where spec.json[other] == true {
-      forbidden(field, "may not be specified when \(other) is true")
+      reportForbidden(field, "may not be specified when \(other) is true")
     }
     if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
-    invalid(field, name, NameSyntax.validateSubdomain(name))
+    reportInvalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
   private mutating func validateDNSConfig(of spec: CoreV1.PodSpec) {
     let isRequired = spec.dnsPolicy == "None"
     if isRequired, spec.dnsConfig == nil {
-      required("dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None")
+      reportRequired("dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None")
     }
-    ifObject("dnsConfig", spec.dnsConfig) { validator, config in
+    withObjectIfPresent("dnsConfig", spec.dnsConfig) { validator, config in
       let servers = config.nameservers
       if isRequired, servers.isEmpty {
-        validator.required(
+        validator.reportRequired(
           "nameservers", "must provide at least one DNS nameserver when `dnsPolicy` is None")
       }
       if servers.count > 3 {
-        validator.invalid("nameservers", list: servers, "must not have more than 3 nameservers")
+        validator.reportInvalid(
+          "nameservers", list: servers, "must not have more than 3 nameservers")
       }
       validator.forEach("nameservers", servers) { validator, text in
         if !AddressSyntax.isAddress(text) { validator.reportInvalidAddress(text) }
       }
       validator.forEach("options", config.options) { validator, option in
-        if option.name.isEmpty { validator.required(nil, "must not be empty") }
+        if option.name.isEmpty { validator.reportRequired(nil, "must not be empty") }
       }
     }
   }
@@ -92,13 +93,13 @@ extension Validator {
   private mutating func validateSchedulingGates(of spec: CoreV1.PodSpec) {
     var seen: Set<String> = []
     forEach("schedulingGates", spec.schedulingGates) { validator, gate in
-      validator.invalid(nil, gate.name, NameSyntax.validateQualifiedName(gate.name))
-      if !seen.insert(gate.name).inserted { validator.duplicate(nil, gate.name) }
+      validator.reportInvalid(nil, gate.name, NameSyntax.validateQualifiedName(gate.name))
+      if !seen.insert(gate.name).inserted { validator.reportDuplicate(nil, gate.name) }
     }
   }
 
   private mutating func validatePodSecurityContext(of spec: CoreV1.PodSpec) {
-    ifObject("securityContext", spec.securityContext) { validator, context in
+    withObjectIfPresent("securityContext", spec.securityContext) { validator, context in
       validator.validateUserOrGroupID("fsGroup", context.fsGroup)
       validator.validateUserOrGroupID("runAsUser", context.runAsUser)
       validator.validateUserOrGroupID("runAsGroup", context.runAsGroup)
@@ -107,15 +108,15 @@ extension Validator {
       }
     }
     validateHostNamespaces(of: spec)
-    ifObject("securityContext", spec.securityContext) { validator, context in
+    withObjectIfPresent("securityContext", spec.securityContext) { validator, context in
       validator.validatePodOnlySecurity(context)
-      validator.validateProfiles(context.seccompProfile, context.appArmorProfile)
+      validator.validateSeccompAndAppArmorProfiles(context.seccompProfile, context.appArmorProfile)
     }
   }
 
   mutating func validateUserOrGroupID(_ field: String?, _ id: Int64?) {
     guard let id, !(0...Int64(Int32.max)).contains(id) else { return }
-    invalid(field, id, "must be between 0 and 2147483647, inclusive")
+    reportInvalid(field, id, "must be between 0 and 2147483647, inclusive")
   }
 
   /// With `hostNetwork`, host ports must equal container ports. A template may leave them to the
@@ -125,7 +126,7 @@ extension Validator {
       validator.forEach("ports", container.ports) { validator, port in
         let hostPort = port.hostPort
         if hostPort == port.containerPort || isTemplate && hostPort == 0 { return }
-        validator.invalid(
+        validator.reportInvalid(
           "hostPort", hostPort,
           "must \(isTemplate ? "be 0 or " : "")match `containerPort` when `hostNetwork` is true")
       }
@@ -134,26 +135,28 @@ extension Validator {
 
   mutating func validateQuantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
-    within(field) { validator in
+    withFieldPath(field) { validator in
       for member in amounts.members {
-        validator.within(key: member.name) { $0.validateAmount(member.value, of: member.name) }
+        validator.withFieldPath(key: member.name) {
+          $0.validateResourceQuantity(member.value, of: member.name)
+        }
       }
     }
   }
 
   /// Validates a resource quantity, like Kubernetes' `ValidateResourceQuantityValue`.
-  mutating func validateAmount(_ value: JSONValue, of resource: String) {
+  mutating func validateResourceQuantity(_ value: JSONValue, of resource: String) {
     guard let quantity = Quantity(json: value) else {
-      return invalid(
+      return reportInvalid(
         nil, value.string ?? value.text(),
         "quantities must match the regular expression "
           + "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'")
     }
     if quantity.isNegative {
-      invalid(nil, quantity.description, "must be greater than or equal to 0")
+      reportInvalid(nil, quantity.description, "must be greater than or equal to 0")
     }
     if ResourceNames.isInteger(resource), !quantity.isInteger {
-      invalid(nil, quantity.description, "must be an integer")
+      reportInvalid(nil, quantity.description, "must be an integer")
     }
   }
 
@@ -161,12 +164,12 @@ extension Validator {
 
   mutating func validatePod(_ object: JSONObject) {
     let spec = CoreV1.Pod(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validatePodSpec(spec, isTemplate: false)
       validator.validateTrimmedImages(of: spec)
       validator.forEach("volumes", spec.volumes) { validator, volume in
         guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else { return }
-        validator.required("image.reference")
+        validator.reportRequired("image.reference")
       }
     }
     validateDeletionCost(of: object)
@@ -183,18 +186,18 @@ extension Validator {
     else { return }
     let isPlain = text == "0" || text.first != "0" && text.first != "+"
     if Int32(text) != nil, isPlain { return }
-    invalid("metadata.annotations[\(Self.deletionCost)]", text, "must be a 32bit integer")
+    reportInvalid("metadata.annotations[\(Self.deletionCost)]", text, "must be a 32bit integer")
   }
 
   /// Validates the additional rules for a new pod (ValidatePodCreate).
   mutating func validateNewPod(_ object: JSONObject) {
     let spec = CoreV1.Pod(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       if !spec.ephemeralContainers.isEmpty {
-        validator.forbidden("ephemeralContainers", "cannot be set on create")
+        validator.reportForbidden("ephemeralContainers", "cannot be set on create")
       }
       if !spec.schedulingGates.isEmpty, !spec.nodeName.isEmpty {
-        validator.forbidden(
+        validator.reportForbidden(
           "nodeName", "cannot be set until all schedulingGates have been cleared")
       }
     }
@@ -207,7 +210,7 @@ extension Validator {
         let image = container.image
         let isSpace = { (byte: UInt8?) in byte.map { $0 == 0x20 || (0x09...0x0D).contains($0) } }
         if isSpace(image.utf8.first) ?? false || isSpace(image.utf8.last) ?? false {
-          validator.invalid("image", image, "must not have leading or trailing whitespace")
+          validator.reportInvalid("image", image, "must not have leading or trailing whitespace")
         }
       }
     }

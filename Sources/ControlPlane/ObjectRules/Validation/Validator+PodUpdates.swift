@@ -20,15 +20,15 @@ extension Validator {
     guard object["spec"] != nil, old["spec"] != nil else { return }
     let (before, after) = (CoreV1.Pod(old).spec, CoreV1.Pod(object).spec)
     guard before != after else { return }
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       let lists = after.containerLists
       for (new, old) in zip(lists, before.containerLists)
       where new.containers.count != old.containers.count {
-        return validator.forbidden(new.field, "pod updates may not add or remove containers")
+        return validator.reportForbidden(new.field, "pod updates may not add or remove containers")
       }
       // The general pod validation also reports this; Kubernetes reports it twice.
       for (list, containers) in lists {
-        validator.forEach(list, containers) { if $1.image.isEmpty { $0.required("image") } }
+        validator.forEach(list, containers) { if $1.image.isEmpty { $0.reportRequired("image") } }
       }
       validator.validateDeadlineUpdate(after, before)
       validator.validateTolerationsUpdate(after, before)
@@ -41,7 +41,7 @@ extension Validator {
       let changed = Self.changedFields(after, before)
       guard !changed.isEmpty else { return }
       // Kubernetes appends a diff here, whose format is not part of the API.
-      validator.forbidden(
+      validator.reportForbidden(
         nil, Self.immutableFieldsMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
   }
@@ -54,7 +54,7 @@ extension Validator {
         "must not update from a positive integer to nil value")
     }
     if new > old {
-      invalid("activeDeadlineSeconds", new, "must be less than or equal to previous value")
+      reportInvalid("activeDeadlineSeconds", new, "must be less than or equal to previous value")
     }
   }
 
@@ -64,7 +64,7 @@ extension Validator {
     let current = Set(after.tolerations.map { $0.json.without("tolerationSeconds") })
     for toleration in before.tolerations
     where !current.contains(toleration.json.without("tolerationSeconds")) {
-      return forbidden(
+      return reportForbidden(
         "tolerations", "existing toleration can not be modified except its tolerationSeconds")
     }
   }
@@ -87,14 +87,15 @@ extension Validator {
     }
     let (old, new) = (terms(before), terms(after))
     guard !old.isEmpty, old != new else { return }
-    within("affinity.nodeAffinity.\(field).nodeSelectorTerms") { validator in
+    withFieldPath("affinity.nodeAffinity.\(field).nodeSelectorTerms") { validator in
       guard old.count == new.count else {
         return validator.report(
           .invalid, value: GoStringFormatting.goSyntax(.array(new.map(\.value))),
           "no additions/deletions to non-empty NodeSelectorTerms list are allowed")
       }
-      for (position, (old, new)) in zip(old, new).enumerated() where !Self.narrows(new, old) {
-        validator.within(index: position) {
+      for (position, (old, new)) in zip(old, new).enumerated()
+      where !Self.onlyAddsRequirements(new, old) {
+        validator.withFieldPath(index: position) {
           $0.report(
             .invalid, value: GoStringFormatting.goSyntax(new.value),
             "only additions are allowed (no mutations or deletions)")
@@ -105,7 +106,9 @@ extension Validator {
 
   /// Whether the new term starts with the old term's requirements. An empty term matches nothing
   /// and must stay empty.
-  private static func narrows(_ new: CoreV1.NodeSelectorTerm, _ old: CoreV1.NodeSelectorTerm)
+  private static func onlyAddsRequirements(
+    _ new: CoreV1.NodeSelectorTerm, _ old: CoreV1.NodeSelectorTerm
+  )
     -> Bool
   {
     if old.matchExpressions.isEmpty, old.matchFields.isEmpty {

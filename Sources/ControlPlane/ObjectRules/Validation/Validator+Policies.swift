@@ -15,11 +15,11 @@ extension Validator {
   mutating func validateAdmissionPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let policy = AdmissionPolicy(object)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateSharedFields(of: policy, spec)
       if policy.validations.isEmpty, policy.auditAnnotations.isEmpty {
         for field in ["validations", "auditAnnotations"] {
-          validator.required(
+          validator.reportRequired(
             field, "validations or auditAnnotations must contain at least one item")
         }
       }
@@ -33,19 +33,21 @@ extension Validator {
   mutating func validateMutatingPolicy(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let policy = AdmissionPolicy(object)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateSharedFields(of: policy, spec)
-      if policy.mutations.isEmpty { validator.required("mutations", "must have at least one item") }
+      if policy.mutations.isEmpty {
+        validator.reportRequired("mutations", "must have at least one item")
+      }
       validator.forEach("mutations", of: spec) { $0.validateMutation($1, policy.mutations[$2]) }
       validator.requireOneOf(["IfNeeded", "Never"], "reinvocationPolicy", of: spec)
-      validator.ifObject("matchConstraints", of: spec) { $0.validateNoDeletions(in: $1) }
+      validator.withObjectIfPresent("matchConstraints", of: spec) { $0.validateNoDeletions(in: $1) }
     }
   }
 
   private mutating func validateNoDeletions(in resources: JSONObject) {
     forEach("resourceRules", of: resources) { validator, rule, _ in
       validator.forEachString("operations", of: rule) {
-        if $1 == "DELETE" { $0.unsupported(nil, $1, ["*", "CONNECT", "CREATE", "UPDATE"]) }
+        if $1 == "DELETE" { $0.reportUnsupported(nil, $1, ["*", "CONNECT", "CREATE", "UPDATE"]) }
       }
     }
   }
@@ -54,22 +56,26 @@ extension Validator {
     let fields = ["ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"]
     requireOneOf(fields.keys.sorted(), "patchType", of: json)
     guard let type = json["patchType"]?.string, let field = fields[type] else { return }
-    if json[field] == nil { required(field, "must be specified when patchType is \(type)") }
-    ifObject(field, of: json) { validator, _ in
+    if json[field] == nil { reportRequired(field, "must be specified when patchType is \(type)") }
+    withObjectIfPresent(field, of: json) { validator, _ in
       validator.validateExpression("expression", mutation.expression)
     }
     for other in fields.values where other != field && json[other] != nil {
-      invalid(other, "{...}", "must not be specified when patchType is \(type)")
+      reportInvalid(other, "{...}", "must not be specified when patchType is \(type)")
     }
   }
 
   private mutating func validateSharedFields(of policy: AdmissionPolicy, _ spec: JSONObject) {
     validateOneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
-    ifObject("paramKind", of: spec) { $0.requireStrings(["apiVersion", "kind"], of: $1) }
-    if spec["matchConstraints"]?.object == nil { required("matchConstraints") }
-    ifObject("matchConstraints", of: spec) { validator, constraints in
+    withObjectIfPresent("paramKind", of: spec) {
+      $0.requireStrings(["apiVersion", "kind"], of: $1)
+    }
+    if spec["matchConstraints"]?.object == nil { reportRequired("matchConstraints") }
+    withObjectIfPresent("matchConstraints", of: spec) { validator, constraints in
       validator.validateMatchResources(constraints)
-      if (constraints["resourceRules"]?.array ?? []).isEmpty { validator.required("resourceRules") }
+      if (constraints["resourceRules"]?.array ?? []).isEmpty {
+        validator.reportRequired("resourceRules")
+      }
     }
     validateMatchConditions(policy.conditions)
     forEach("variables", of: spec) { $0.validateVariable(policy.variables[$2]) }
@@ -80,16 +86,19 @@ extension Validator {
     validateCount("matchConditions", conditions.conditions.count, atMost: Limits.conditionsMax)
     forEach("matchConditions", conditions.conditions) { validator, condition in
       validator.validateExpression("expression", condition.expression, ifEmpty: "")
-      guard !condition.name.isEmpty else { return validator.required("name") }
-      validator.invalid("name", condition.name, NameSyntax.validateQualifiedName(condition.name))
-      if !names.insert(condition.name).inserted { validator.duplicate("name", condition.name) }
+      guard !condition.name.isEmpty else { return validator.reportRequired("name") }
+      validator.reportInvalid(
+        "name", condition.name, NameSyntax.validateQualifiedName(condition.name))
+      if !names.insert(condition.name).inserted {
+        validator.reportDuplicate("name", condition.name)
+      }
     }
   }
 
   private mutating func validateMatchResources(_ resources: JSONObject) {
     validateOneOf(["Equivalent", "Exact"], "matchPolicy", of: resources)
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: resources) { $0.validateLabelSelector(.init($1)) }
+      withObjectIfPresent(field, of: resources) { $0.validateLabelSelector(.init($1)) }
     }
     for field in ["resourceRules", "excludeResourceRules"] {
       forEach(field, of: resources) { validator, rule, _ in validator.validateOperationRule(rule) }
@@ -98,9 +107,9 @@ extension Validator {
 
   private mutating func validateVariable(_ variable: NamedExpression) {
     if variable.name.isEmpty {
-      required("name", "name is not specified")
+      reportRequired("name", "name is not specified")
     } else if !Self.isIdentifier(variable.name) {
-      invalid("name", variable.name, "name is not a valid CEL identifier")
+      reportInvalid("name", variable.name, "name is not a valid CEL identifier")
     }
     validateExpression("expression", variable.expression)
   }
@@ -116,9 +125,9 @@ extension Validator {
     // Iterating backwards over a string of flag emoji takes quadratic time, so use an array.
     let inner = Array(message.drop(while: \.isWhitespace)).reversed().drop(while: \.isWhitespace)
     if !message.isEmpty, inner.isEmpty {
-      invalid("message", message, "message must be non-empty if specified")
+      reportInvalid("message", message, "message must be non-empty if specified")
     } else if inner.contains(where: \.isNewline) {
-      invalid("message", message, "message must not contain line breaks")
+      reportInvalid("message", message, "message must not contain line breaks")
     }
     validateOneOf(["Forbidden", "Invalid", "RequestEntityTooLarge"], "reason", of: json)
   }
@@ -130,10 +139,10 @@ extension Validator {
     forEach("auditAnnotations", of: spec) { validator, _, index in
       let annotation = policy.auditAnnotations[index]
       let key = "\(policy.name)/\(annotation.name)"
-      validator.invalid("key", key, NameSyntax.validateQualifiedName(key))
-      if !keys.insert(key).inserted { validator.duplicate("key", annotation.name) }
+      validator.reportInvalid("key", key, NameSyntax.validateQualifiedName(key))
+      if !keys.insert(key).inserted { validator.reportDuplicate("key", annotation.name) }
       guard annotation.expression.text.utf8.count <= Limits.auditExpressionBytesMax else {
-        return validator.required(
+        return validator.reportRequired(
           "valueExpression", "must not exceed \(Limits.auditExpressionBytesMax) bytes in length")
       }
       validator.validateExpression(
@@ -146,9 +155,9 @@ extension Validator {
     ifEmpty detail: String = "expression is not specified"
   ) {
     if expression.text.allSatisfy(\.isWhitespace) {
-      required(field, detail)
+      reportRequired(field, detail)
     } else if let fault = expression.compileError {
-      invalid(field, expression.text, fault.text)
+      reportInvalid(field, expression.text, fault.text)
     }
   }
 
@@ -156,25 +165,27 @@ extension Validator {
 
   mutating func validateAdmissionBinding(_ object: JSONObject, hasActions: Bool = true) {
     let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      if (spec["policyName"]?.string ?? "").isEmpty { validator.required("policyName") }
+    withFieldPath("spec") { validator in
+      if (spec["policyName"]?.string ?? "").isEmpty { validator.reportRequired("policyName") }
       validator.validateSubdomain("policyName", spec["policyName"]?.string)
-      validator.ifObject("paramRef", of: spec) { $0.validateParamReference($1) }
-      validator.ifObject("matchResources", of: spec) { $0.validateMatchResources($1) }
+      validator.withObjectIfPresent("paramRef", of: spec) { $0.validateParamReference($1) }
+      validator.withObjectIfPresent("matchResources", of: spec) { $0.validateMatchResources($1) }
       guard !hasActions else { return validator.validateBindingActions(of: spec) }
-      validator.ifObject("matchResources", of: spec) { $0.validateNoDeletions(in: $1) }
+      validator.withObjectIfPresent("matchResources", of: spec) { $0.validateNoDeletions(in: $1) }
     }
   }
 
   private mutating func validateParamReference(_ reference: JSONObject) {
     let name = reference["name"]?.string ?? ""
     let hasSelector = reference["selector"]?.object != nil
-    invalid("name", name, NameSyntax.validatePathSegment(name))
+    reportInvalid("name", name, NameSyntax.validatePathSegment(name))
     for field in ["name", "selector"] where hasSelector && !name.isEmpty {
-      forbidden(field, "name and selector are mutually exclusive")
+      reportForbidden(field, "name and selector are mutually exclusive")
     }
-    ifObject("selector", of: reference) { $0.validateLabelSelector(.init($1)) }
-    if name.isEmpty, !hasSelector { required(nil, "one of name or selector must be specified") }
+    withObjectIfPresent("selector", of: reference) { $0.validateLabelSelector(.init($1)) }
+    if name.isEmpty, !hasSelector {
+      reportRequired(nil, "one of name or selector must be specified")
+    }
     requireOneOf(["Deny", "Allow"], "parameterNotFoundAction", of: reference)
   }
 
@@ -183,9 +194,9 @@ extension Validator {
     var seen: Set<String> = []
     forEachString(field, of: spec) { validator, action in
       validator.validateOneOf(["Audit", "Deny", "Warn"], nil, action)
-      if !seen.insert(action).inserted { validator.duplicate(nil, action) }
+      if !seen.insert(action).inserted { validator.reportDuplicate(nil, action) }
     }
-    if seen.isEmpty { required(field, "at least one validation action is required") }
+    if seen.isEmpty { reportRequired(field, "at least one validation action is required") }
     guard seen.isSuperset(of: ["Deny", "Warn"]) else { return }
     let actions = (spec[field]?.array ?? []).compactMap(\.string).map(GoStringFormatting.quoted)
     report(

@@ -8,7 +8,7 @@ extension Validator {
       ("livenessProbe", container.livenessProbe), ("readinessProbe", container.readinessProbe),
       ("startupProbe", container.startupProbe),
     ] {
-      ifObject(field, probe) { validator, probe in
+      withObjectIfPresent(field, probe) { validator, probe in
         validator.validateHandler(probe.json)
         for number in [
           "initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold",
@@ -18,24 +18,26 @@ extension Validator {
         }
         if field == "readinessProbe" {
           if let grace = probe.terminationGracePeriodSeconds {
-            validator.invalid(
+            validator.reportInvalid(
               "terminationGracePeriodSeconds", grace, "must not be set for readinessProbes")
           }
           return
         }
         if let grace = probe.terminationGracePeriodSeconds, grace <= 0 {
-          validator.invalid("terminationGracePeriodSeconds", grace, "must be greater than 0")
+          validator.reportInvalid("terminationGracePeriodSeconds", grace, "must be greater than 0")
         }
         let threshold = probe.successThreshold
-        if threshold != 1 { validator.invalid("successThreshold", threshold, "must be 1") }
+        if threshold != 1 { validator.reportInvalid("successThreshold", threshold, "must be 1") }
       }
     }
   }
 
   mutating func validateLifecycle(of container: CoreV1.Container) {
-    ifObject("lifecycle", container.lifecycle) { validator, lifecycle in
-      validator.ifObject("postStart", lifecycle.postStart) { $0.validateHandler($1.json) }
-      validator.ifObject("preStop", lifecycle.preStop) { $0.validateHandler($1.json) }
+    withObjectIfPresent("lifecycle", container.lifecycle) { validator, lifecycle in
+      validator.withObjectIfPresent("postStart", lifecycle.postStart) {
+        $0.validateHandler($1.json)
+      }
+      validator.withObjectIfPresent("preStop", lifecycle.preStop) { $0.validateHandler($1.json) }
     }
   }
 
@@ -51,7 +53,7 @@ extension Validator {
           // An absent duration is not checked, even if the grace period is negative.
           guard let seconds = handler?.sleep?.json["seconds"]?.int64, seconds < 0 || seconds > grace
           else { continue }
-          validator.invalid(
+          validator.reportInvalid(
             "lifecycle.\(hook).sleep", seconds,
             "must be non-negative and less than terminationGracePeriodSeconds (\(grace))")
         }
@@ -63,9 +65,10 @@ extension Validator {
 
   private mutating func validateHandler(_ handler: JSONObject) {
     requireOneObject(of: Self.handlers, in: handler, "handler type") { validator, field, action in
-      validator.within(field) { validator in
+      validator.withFieldPath(field) { validator in
         switch field {
-        case "exec": if CoreV1.ExecAction(action).command.isEmpty { validator.required("command") }
+        case "exec":
+          if CoreV1.ExecAction(action).command.isEmpty { validator.reportRequired("command") }
         case "httpGet": validator.validateHTTPGet(.init(action))
         case "sleep": break
         default: validator.validatePortNumberOrName("port", CoreV1.TCPSocketAction(action).port)
@@ -75,20 +78,20 @@ extension Validator {
   }
 
   private mutating func validateHTTPGet(_ action: CoreV1.HTTPGetAction) {
-    if action.path.isEmpty { required("path") }
+    if action.path.isEmpty { reportRequired("path") }
     validatePortNumberOrName("port", action.port)
     validateOneOf(["HTTP", "HTTPS"], "scheme", action.scheme)
     for header in action.httpHeaders {
       let name = header.name
-      guard name.isEmpty || !name.utf8.allSatisfy(Self.isInHeaderName) else { continue }
-      invalid(
+      guard name.isEmpty || !name.utf8.allSatisfy(Self.isHeaderNameCharacter) else { continue }
+      reportInvalid(
         "httpHeaders", name,
         "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', "
           + "regex used for validation is '[-A-Za-z0-9]+')")
     }
   }
 
-  private static func isInHeaderName(_ byte: UInt8) -> Bool {
+  private static func isHeaderNameCharacter(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"),
       UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"):

@@ -6,10 +6,10 @@ import Objects
 extension Validator {
   mutating func validateResourceQuota(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateQuotaAmounts("hard", of: spec)
       validator.validateQuotaScopes(of: spec)
-      validator.ifObject("scopeSelector", of: spec) { validator, selector in
+      validator.withObjectIfPresent("scopeSelector", of: spec) { validator, selector in
         validator.forEach("matchExpressions", of: selector) { validator, expression, _ in
           validator.validateScopeExpression(expression)
         }
@@ -19,12 +19,12 @@ extension Validator {
 
   mutating func validateQuotaAmounts(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
-    within(field) { validator in
+    withFieldPath(field) { validator in
       for member in amounts.members {
-        validator.within(key: member.name) { validator in
+        validator.withFieldPath(key: member.name) { validator in
           validator.validateResourceName(
             member.name, for: "quota", ResourceNames.isStandardForQuota)
-          validator.validateAmount(member.value, of: member.name)
+          validator.validateResourceQuantity(member.value, of: member.name)
         }
       }
     }
@@ -112,17 +112,17 @@ extension Validator {
   mutating func validateLimitRange(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     var types: Set<String> = []
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.forEach("limits", of: spec) { validator, limit, _ in
         let type = limit["type"]?.string ?? ""
         let messages = NameSyntax.validateQualifiedName(type)
-        validator.invalid("type", type, messages)
+        validator.reportInvalid("type", type, messages)
         if messages.isEmpty, !ResourceNames.isQualified(type),
           !["Container", "PersistentVolumeClaim", "Pod"].contains(type)
         {
-          validator.invalid("type", type, "must be a standard limit type or fully qualified")
+          validator.reportInvalid("type", type, "must be a standard limit type or fully qualified")
         }
-        if !types.insert(type).inserted { validator.duplicate("type", type) }
+        if !types.insert(type).inserted { validator.reportDuplicate("type", type) }
         validator.validateLimit(limit, type)
       }
     }
@@ -141,7 +141,7 @@ extension Validator {
       for member in limit[field]?.object?.members ?? [] {
         if seen.insert(member.name).inserted { names.append(member.name) }
         if type == "Container" || type == "Pod" {
-          within("\(field)[\(member.name.truncated())]") {
+          withFieldPath("\(field)[\(member.name.truncated())]") {
             $0.validateContainerResource(member.name)
           }
         }
@@ -151,13 +151,14 @@ extension Validator {
     if type == "Pod" {
       for field in ["default", "defaultRequest"]
       where !(limit[field]?.object ?? JSONObject()).isEmpty {
-        forbidden(field, "may not be specified when `type` is 'Pod'")
+        reportForbidden(field, "may not be specified when `type` is 'Pod'")
       }
     }
     if type == "PersistentVolumeClaim", amounts["min"]?["storage"] == nil,
       amounts["max"]?["storage"] == nil
     {
-      required(nil, "either minimum or maximum storage value is required, but neither was provided")
+      reportRequired(
+        nil, "either minimum or maximum storage value is required, but neither was provided")
     }
     for name in names.sorted() {
       validateLimitOrder(of: name) { amounts[$0]?[name] }
@@ -192,7 +193,7 @@ extension Validator {
     if let ratio = amount("maxLimitRequestRatio"), let min = amount("min"), let max = amount("max"),
       Double(ratio.milliValue) * Double(min.milliValue) > 1000 * Double(max.milliValue)
     {
-      invalid(
+      reportInvalid(
         "maxLimitRequestRatio[\(name)]", ratio.description, "must not be greater than max/min")
     }
   }
@@ -205,14 +206,16 @@ extension Validator {
     let name = AnyKind.Object(object).metadata.name
     let value = object["value"]?.int64 ?? 0
     if name.hasPrefix("system-") {
-      if !PodClassAdmission.system.contains(where: { $0.name == name && $0.value == value }) {
-        forbidden(
+      if !PriorityAndRuntimeClassAdmission.system.contains(where: {
+        $0.name == name && $0.value == value
+      }) {
+        reportForbidden(
           "metadata.name",
           "priority class names with 'system-' prefix are reserved for system use only. "
             + "error: \(name) is not a known system priority class")
       }
     } else if value > Self.userPriorityMax {
-      forbidden(
+      reportForbidden(
         "value",
         "maximum allowed value of a user defined priority is \(Self.userPriorityMax)")
     }
@@ -221,7 +224,7 @@ extension Validator {
 
   mutating func validatePriorityClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     if object["value"]?.int64 ?? 0 != old["value"]?.int64 ?? 0 {
-      forbidden("value", "may not be changed in an update.")
+      reportForbidden("value", "may not be changed in an update.")
     }
     validateImmutable("preemptionPolicy", of: object, replacing: old)
   }

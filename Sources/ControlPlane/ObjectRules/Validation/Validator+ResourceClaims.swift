@@ -9,20 +9,20 @@ extension Validator {
   private static let listMax = 32
 
   mutating func validateDeviceClass(_ object: JSONObject) {
-    ifObject("spec", of: object) { validator, spec in
+    withObjectIfPresent("spec", of: object) { validator, spec in
       let spec = ResourceV1.DeviceClassSpec(spec)
       validator.validateDeviceSelectors(spec.selectors)
       validator.validateDeviceConfiguration(spec.config.map { .init($0.json) }, requests: [])
       if let name = spec.extendedResourceName, ResourceNames.isNative(name) {
-        validator.invalid("extendedResourceName", name, "must be an extended resource name")
+        validator.reportInvalid("extendedResourceName", name, "must be an extended resource name")
       }
     }
   }
 
   mutating func validateResourceClaimTemplate(_ object: JSONObject) {
-    ifObject("spec", of: object) { validator, spec in
+    withObjectIfPresent("spec", of: object) { validator, spec in
       let metadata = ResourceV1.ResourceClaimTemplateSpec(spec).metadata
-      validator.within("metadata") { validator in
+      validator.withFieldPath("metadata") { validator in
         validator.validateLabels("labels", metadata.labels)
         validator.validateAnnotations(metadata.annotations)
       }
@@ -33,7 +33,7 @@ extension Validator {
   mutating func validateResourceClaimSpec(of holder: JSONObject) {
     let claim = ResourceV1.ResourceClaim(holder).spec.devices
     let requests = Self.requestNames(of: claim)
-    within("spec.devices") { validator in
+    withFieldPath("spec.devices") { validator in
       validator.validateNamedList("requests", claim.requests, atMost: Self.listMax) {
         $0.validateDeviceRequest($1)
       }
@@ -44,7 +44,7 @@ extension Validator {
         guard let field = validator.requireExactlyOne(of: fields, in: constraint.json) else {
           return
         }
-        validator.within(field) {
+        validator.withFieldPath(field) {
           $0.validateAttributeName(constraint.json[field]?.string ?? "", needsDomain: true)
         }
       }
@@ -61,22 +61,22 @@ extension Validator {
 
   private mutating func validateDeviceRequest(_ request: ResourceV1.DeviceRequest) {
     _ = requireExactlyOne(of: ["exactly", "firstAvailable"], in: request.json)
-    ifObject("exactly", request.exactly) { $0.validateDeviceChoice($1) }
+    withObjectIfPresent("exactly", request.exactly) { $0.validateExactDeviceRequest($1) }
     validateNamedList("firstAvailable", request.firstAvailable, atMost: 8) {
-      $0.validateDeviceChoice(.init($1.json))
+      $0.validateExactDeviceRequest(.init($1.json))
     }
   }
 
-  private mutating func validateDeviceChoice(_ request: ResourceV1.ExactDeviceRequest) {
-    if request.deviceClassName.isEmpty { required("deviceClassName") }
+  private mutating func validateExactDeviceRequest(_ request: ResourceV1.ExactDeviceRequest) {
+    if request.deviceClassName.isEmpty { reportRequired("deviceClassName") }
     validateSubdomain("deviceClassName", request.json["deviceClassName"]?.string)
     validateDeviceSelectors(request.selectors)
     validateOneOf(["All", "ExactCount"], "allocationMode", of: request.json)
     let count = request.count
     if request.allocationMode == "All", count != 0 {
-      invalid("count", count, "must not be set when allocationMode is All")
+      reportInvalid("count", count, "must not be set when allocationMode is All")
     } else if count < 0 {
-      invalid("count", count, "must be greater than zero")
+      reportInvalid("count", count, "must be greater than zero")
     }
     validateCount("tolerations", request.tolerations.count, atMost: 16)
     forEach("tolerations", request.tolerations) { validator, toleration in
@@ -84,7 +84,7 @@ extension Validator {
       validator.validateOneOf(["Equal", "Exists"], "operator", of: toleration.json)
       validator.validateOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration.json)
       if toleration.operator == "Exists", let value = toleration.json["value"]?.string {
-        validator.invalid("value", value, "must be empty for the operator Exists")
+        validator.reportInvalid("value", value, "must be empty for the operator Exists")
       }
     }
   }
@@ -92,14 +92,16 @@ extension Validator {
   private mutating func validateDeviceSelectors(_ selectors: [ResourceV1.DeviceSelector]) {
     validateCount("selectors", selectors.count, atMost: Self.listMax)
     forEach("selectors", Array(selectors.enumerated())) { validator, selector in
-      guard let text = selector.element.cel?.expression else { return validator.required("cel") }
+      guard let text = selector.element.cel?.expression else {
+        return validator.reportRequired("cel")
+      }
       guard text.utf8.count <= 10 << 10 else {
         return validator.report(.tooLong, "cel.expression", "may not be more than 10240 bytes")
       }
       do throws(DeviceSelector.Failure) {
         if selector.offset < Self.listMax { _ = try DeviceSelector(text) }
       } catch {
-        validator.invalid("cel.expression", text, error.text)
+        validator.reportInvalid("cel.expression", text, error.text)
       }
     }
   }
@@ -110,10 +112,10 @@ extension Validator {
     validateCount("config", configs.count, atMost: Self.listMax)
     forEach("config", configs) { validator, config in
       validator.validateRequestReferences(config.requests, among: requests)
-      guard let opaque = config.opaque else { return validator.required("opaque") }
+      guard let opaque = config.opaque else { return validator.reportRequired("opaque") }
       validator.validateDriverName("opaque.driver", opaque.driver)
       guard let parameters = opaque.parameters else {
-        return validator.required("opaque.parameters")
+        return validator.reportRequired("opaque.parameters")
       }
       if JSONValue.object(parameters).text().utf8.count > 10 << 10 {
         validator.report(.tooLong, "opaque.parameters", "may not be more than 10240 bytes")
@@ -124,8 +126,8 @@ extension Validator {
   private mutating func validateRequestReferences(_ requests: [String], among names: Set<String>) {
     var seen: Set<String> = []
     forEach("requests", requests) { validator, name in
-      if !names.contains(name) { validator.invalid(nil, name, Self.unknownRequest) }
-      if !seen.insert(name).inserted { validator.duplicate(nil, name) }
+      if !names.contains(name) { validator.reportInvalid(nil, name, Self.unknownRequest) }
+      if !seen.insert(name).inserted { validator.reportDuplicate(nil, name) }
     }
   }
 
@@ -141,17 +143,17 @@ extension Validator {
     var uids: Set<String> = []
     forEach("reservedFor", status.reservedFor) { validator, consumer in
       validator.requireStrings(["resource", "name", "uid"], of: consumer.json)
-      if !uids.insert(consumer.uid).inserted { validator.duplicate(nil, consumer.uid) }
+      if !uids.insert(consumer.uid).inserted { validator.reportDuplicate(nil, consumer.uid) }
     }
     if status.allocation == nil, !uids.isEmpty {
-      forbidden("reservedFor", "may not be set while the claim is not allocated")
+      reportForbidden("reservedFor", "may not be set while the claim is not allocated")
     } else if before.metadata.deletionTimestamp != nil,
       !uids.isSubset(of: before.status.reservedFor.map(\.uid))
     {
-      forbidden("reservedFor", "may not get new entries while the claim is being deleted")
+      reportForbidden("reservedFor", "may not get new entries while the claim is being deleted")
     }
     if before.status.allocation == nil {
-      ifObject("allocation", status.allocation) {
+      withObjectIfPresent("allocation", status.allocation) {
         $0.validateAllocation($1, of: before.spec.devices)
       }
     } else if status.allocation != nil {
@@ -162,7 +164,8 @@ extension Validator {
     forEach("devices", status.devices) { validator, device in
       let id = [device.driver, device.pool, device.device]
       guard !allocated.contains(id) else { return }
-      validator.invalid(nil, id.joined(separator: "/"), "must be an allocated device of the claim")
+      validator.reportInvalid(
+        nil, id.joined(separator: "/"), "must be an allocated device of the claim")
     }
   }
 
@@ -171,19 +174,19 @@ extension Validator {
   ) {
     let requests = Self.requestNames(of: claim)
     let privileged = Set(claim.requests.filter { $0.exactly?.adminAccess == true }.map(\.name))
-    ifObject("nodeSelector", allocation.nodeSelector) { $0.validateNodeSelector($1) }
+    withObjectIfPresent("nodeSelector", allocation.nodeSelector) { $0.validateNodeSelector($1) }
     let results = allocation.devices.results
-    within("devices") { validator in
+    withFieldPath("devices") { validator in
       validator.validateCount("results", results.count, atMost: Self.listMax)
       validator.forEach("results", results) { validator, result in
         if !requests.contains(result.request) {
-          validator.invalid("request", result.request, Self.unknownRequest)
+          validator.reportInvalid("request", result.request, Self.unknownRequest)
         }
         validator.validateDriverName("driver", result.driver)
         validator.validatePoolName("pool", result.pool)
-        validator.invalid("device", result.device, NameSyntax.validateDNSLabel(result.device))
+        validator.reportInvalid("device", result.device, NameSyntax.validateDNSLabel(result.device))
         if result.adminAccess == true, !privileged.contains(result.request) {
-          validator.forbidden("adminAccess", "the request does not ask for admin access")
+          validator.reportForbidden("adminAccess", "the request does not ask for admin access")
         }
       }
     }
@@ -197,12 +200,12 @@ extension Validator {
     forEach("resourceClaims", spec.resourceClaims) { validator, claim in
       let name = claim.name
       validator.requireName("name", name, NameSyntax.validateDNSLabel)
-      if !seen.insert(name).inserted { validator.duplicate("name", name) }
+      if !seen.insert(name).inserted { validator.reportDuplicate("name", name) }
       let fields = ["resourceClaimName", "resourceClaimTemplateName"].filter {
         claim.json[$0] != nil
       }
       if fields.count != 1 {
-        validator.invalid(
+        validator.reportInvalid(
           nil, name, "must have either `resourceClaimName` or `resourceClaimTemplateName`")
       }
       for field in fields {
@@ -211,7 +214,7 @@ extension Validator {
     }
     for (list, containers) in spec.containerLists.reversed() {
       forEach(list, containers) { validator, container in
-        validator.within("resources") {
+        validator.withFieldPath("resources") {
           $0.validateContainerClaims(of: container.resources, among: names)
         }
       }
@@ -223,9 +226,9 @@ extension Validator {
   ) {
     var seen: Set<String> = []
     forEach("claims", resources.claims) { validator, claim in
-      guard !claim.name.isEmpty else { return validator.required() }
+      guard !claim.name.isEmpty else { return validator.reportRequired() }
       let key = claim.request.isEmpty ? claim.name : "\(claim.name)/\(claim.request)"
-      if !seen.insert(key).inserted { validator.duplicate(nil, key) }
+      if !seen.insert(key).inserted { validator.reportDuplicate(nil, key) }
       guard !names.contains(claim.name) else { return }
       validator.report(
         .notFound, value: GoStringFormatting.quoted(claim.name),

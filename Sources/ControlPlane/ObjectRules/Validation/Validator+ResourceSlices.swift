@@ -9,12 +9,12 @@ extension Validator {
 
   mutating func validateResourceSlice(_ object: JSONObject) {
     let spec = ResourceV1.ResourceSlice(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateDriverName("driver", spec.driver)
       validator.validatePoolName("pool.name", spec.pool.name)
       validator.validateNonnegative("pool.generation", spec.pool.generation)
       if spec.pool.resourceSliceCount <= 0 {
-        validator.invalid(
+        validator.reportInvalid(
           "pool.resourceSliceCount", spec.pool.resourceSliceCount, "must be greater than zero")
       }
       validator.validateNodeSelection(
@@ -30,21 +30,21 @@ extension Validator {
 
   mutating func validateResourceSliceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let (spec, before) = (ResourceV1.ResourceSlice(object).spec, ResourceV1.ResourceSlice(old).spec)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       for field in ["driver", "nodeName"] {
         validator.validateImmutable(field, of: spec.json, replacing: before.json)
       }
-      validator.within("pool") {
+      validator.withFieldPath("pool") {
         $0.validateImmutable("name", of: spec.pool.json, replacing: before.pool.json)
       }
     }
   }
 
   mutating func validatePoolName(_ field: String, _ name: String) {
-    guard !name.isEmpty else { return required(field) }
+    guard !name.isEmpty else { return reportRequired(field) }
     if name.utf8.count > 253 { return report(.tooLong, field, "may not be more than 253 bytes") }
     for part in name.split(byte: "/", omittingEmptySubsequences: false).map(String.init) {
-      invalid(field, part, NameSyntax.validateSubdomain(part))
+      reportInvalid(field, part, NameSyntax.validateSubdomain(part))
     }
   }
 
@@ -52,11 +52,11 @@ extension Validator {
   mutating func validateAttributeName(_ name: String, needsDomain: Bool = false) {
     let parts = name.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2 || parts.count == 1 && !needsDomain, let id = parts.last else {
-      return invalid(nil, name, "must have the form DOMAIN/NAME")
+      return reportInvalid(nil, name, "must have the form DOMAIN/NAME")
     }
     if parts.count == 2 { validateDriverName(nil, parts[0]) }
     if id.utf8.count > 32 { report(.tooLong, nil, "may not be more than 32 bytes") }
-    if !Self.isIdentifier(id) { invalid(nil, id, "must be a C identifier") }
+    if !Self.isIdentifier(id) { reportInvalid(nil, id, "must be a C identifier") }
   }
 
   private mutating func validateNodeSelection(of json: JSONObject, by fields: [String]) {
@@ -65,7 +65,7 @@ extension Validator {
     }
     _ = requireExactlyOne(of: fields, in: JSONObject(json.members.filter { $0.value != false }))
     validateSubdomain("nodeName", json["nodeName"]?.string)
-    ifObject("nodeSelector", of: json) { validator, selector in
+    withObjectIfPresent("nodeSelector", of: json) { validator, selector in
       validator.validateNodeSelector(.init(selector))
       guard let terms = selector["nodeSelectorTerms"], terms.array?.count ?? 0 > 1 else { return }
       validator.report(
@@ -76,13 +76,13 @@ extension Validator {
   private mutating func validateDevice(_ device: ResourceV1.Device, selectsNodes: Bool) {
     let (attributes, capacity) = (device.attributes?.members ?? [], device.capacity?.members ?? [])
     if attributes.count + capacity.count > 32 {
-      invalid(
+      reportInvalid(
         nil, Int64(attributes.count + capacity.count),
         "must have at most 32 attributes and capacities")
     }
     for (field, members) in [("attributes", attributes), ("capacity", capacity)] {
       for member in members {
-        within("\(field)[\(member.name.truncated())]") { validator in
+        withFieldPath("\(field)[\(member.name.truncated())]") { validator in
           validator.validateAttributeName(member.name)
           if field == "attributes" {
             validator.validateAttribute(member.value.object ?? JSONObject())
@@ -102,13 +102,14 @@ extension Validator {
     }
     guard !selectsNodes else { return validateNodeSelection(of: device.json, by: Self.nodeFields) }
     if Self.nodeFields.contains(where: { device.json[$0] != nil }) {
-      invalid(nil, device.name, "may select nodes only if the slice has perDeviceNodeSelection")
+      reportInvalid(
+        nil, device.name, "may select nodes only if the slice has perDeviceNodeSelection")
     }
   }
 
   private mutating func validateCounters(_ map: JSONObject?) {
     let counters = map?.members ?? []
-    if counters.isEmpty { required("counters") }
+    if counters.isEmpty { reportRequired("counters") }
     for counter in counters { requireName("counters", counter.name, NameSyntax.validateDNSLabel) }
   }
 
@@ -121,7 +122,7 @@ extension Validator {
       report(.tooLong, field, "may not be more than 64 bytes")
     }
     if let version = attribute["version"]?.string, SemanticVersion(version) == nil {
-      invalid("version", version, "must be a semantic version")
+      reportInvalid("version", version, "must be a semantic version")
     }
   }
 }

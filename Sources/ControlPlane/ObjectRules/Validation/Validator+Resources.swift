@@ -8,11 +8,11 @@ extension Validator {
     let requests = resources.requests
     guard !limits.isEmpty || !requests.isEmpty else { return }
     for (field, amounts) in [("limits", limits), ("requests", requests)] {
-      within(field) { validator in
+      withFieldPath(field) { validator in
         for member in amounts.json.members {
-          validator.within(key: member.name) { validator in
+          validator.withFieldPath(key: member.name) { validator in
             validator.validateContainerResource(member.name)
-            validator.validateAmount(member.value, of: member.name)
+            validator.validateResourceQuantity(member.value, of: member.name)
           }
         }
       }
@@ -22,15 +22,15 @@ extension Validator {
       let mayOvercommit = ResourceNames.mayOvercommit(member.name)
       guard let limit = limits[member.name] else {
         if !mayOvercommit {
-          required("limits", "Limit must be set for non overcommitable resources")
+          reportRequired("limits", "Limit must be set for non overcommitable resources")
         }
         continue
       }
       if request != limit, !mayOvercommit {
-        invalid(
+        reportInvalid(
           "requests", request.description, "must be equal to \(member.name) limit of \(limit)")
       } else if request > limit {
-        invalid(
+        reportInvalid(
           "requests", request.description,
           "must be less than or equal to \(member.name) limit of \(limit)")
       }
@@ -39,7 +39,7 @@ extension Validator {
     if names.contains(where: ResourceNames.isHugePages),
       !names.contains("cpu"), !names.contains("memory")
     {
-      forbidden(nil, "HugePages require cpu or memory")
+      reportForbidden(nil, "HugePages require cpu or memory")
     }
   }
 
@@ -49,20 +49,20 @@ extension Validator {
     _ podLevel: CoreV1.ResourceRequirements, of spec: CoreV1.PodSpec
   ) {
     if !podLevel.claims.isEmpty {
-      forbidden("claims", "claims may not be set for Resources at pod-level")
+      reportForbidden("claims", "claims may not be set for Resources at pod-level")
     }
     validateResources(podLevel)
     for field in ["limits", "requests"] {
       for name in ResourceSums(podLevel.json[field]).names
       where !PodResourceTotals.podLevel.contains(name) {
-        unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
+        reportUnsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
     let (requests, limits) = (ResourceSums(podLevel.requests), ResourceSums(podLevel.limits))
     let sums = PodResourceTotals.sumOfContainers("requests", spec.value)
     for name in requests.names {
       guard let request = requests[name], let sum = sums[name], sum > request else { continue }
-      invalid(
+      reportInvalid(
         "requests[\(name)]", request.description,
         "must be greater than or equal to aggregate container requests of \(sum)")
     }
@@ -72,7 +72,7 @@ extension Validator {
         guard let limit = limits[name], let amount = containerLimits[name], amount > limit else {
           continue
         }
-        invalid(
+        reportInvalid(
           "containers[\(index)][\(name)].limits", amount.description,
           "must be less than or equal to pod limits of \(limit)")
       }
@@ -82,7 +82,9 @@ extension Validator {
   mutating func validateOverhead(_ field: String, of parent: JSONObject) {
     validateQuantities(field, of: parent)
     for member in parent[field]?.object?.members ?? [] {
-      within("\(field)[\(member.name.truncated())]") { $0.validateContainerResource(member.name) }
+      withFieldPath("\(field)[\(member.name.truncated())]") {
+        $0.validateContainerResource(member.name)
+      }
     }
   }
 

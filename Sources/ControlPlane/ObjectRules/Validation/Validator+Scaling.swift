@@ -9,24 +9,29 @@ extension Validator {
     let spec = AutoscalingV2.HorizontalPodAutoscaler(object).spec
     let minReplicas = spec.minReplicas
     let maxReplicas = spec.maxReplicas
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       if let minReplicas, minReplicas < 1 {
-        validator.invalid("minReplicas", minReplicas, "must be greater than or equal to 1")
+        validator.reportInvalid("minReplicas", minReplicas, "must be greater than or equal to 1")
       }
-      if maxReplicas < 1 { validator.invalid("maxReplicas", maxReplicas, "must be greater than 0") }
+      if maxReplicas < 1 {
+        validator.reportInvalid("maxReplicas", maxReplicas, "must be greater than 0")
+      }
       if let minReplicas, maxReplicas < minReplicas {
-        validator.invalid(
+        validator.reportInvalid(
           "maxReplicas", maxReplicas, "must be greater than or equal to `minReplicas`")
       }
       validator.validateScaleTarget("scaleTargetRef", spec.scaleTargetRef)
       let version = spec.scaleTargetRef.apiVersion
       if version.split(byte: "/").count != 2, spec.scaleTargetRef.kind != "ReplicationController" {
-        validator.invalid("scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
+        validator.reportInvalid(
+          "scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
       }
       validator.validateMetrics(of: spec, toZero: minReplicas == 0)
-      validator.ifObject("behavior", spec.behavior) { validator, behavior in
-        validator.ifObject("scaleUp", behavior.scaleUp) { $0.validateScalingRules($1) }
-        validator.ifObject("scaleDown", behavior.scaleDown) { $0.validateScalingRules($1) }
+      validator.withObjectIfPresent("behavior", spec.behavior) { validator, behavior in
+        validator.withObjectIfPresent("scaleUp", behavior.scaleUp) { $0.validateScalingRules($1) }
+        validator.withObjectIfPresent("scaleDown", behavior.scaleDown) {
+          $0.validateScalingRules($1)
+        }
       }
     }
   }
@@ -34,10 +39,10 @@ extension Validator {
   private mutating func validateScaleTarget(
     _ field: String, _ target: AutoscalingV2.CrossVersionObjectReference
   ) {
-    within(field) { validator in
+    withFieldPath(field) { validator in
       for (part, text) in [("kind", target.kind), ("name", target.name)] {
-        if text.isEmpty { validator.required(part) }
-        validator.invalid(part, text, NameSyntax.validatePathSegment(text))
+        if text.isEmpty { validator.reportRequired(part) }
+        validator.reportInvalid(part, text, NameSyntax.validatePathSegment(text))
       }
     }
   }
@@ -55,7 +60,7 @@ extension Validator {
     forEach("metrics", spec.metrics) { $0.validateMetric($1) }
     let types = spec.metrics.map(\.type)
     if toZero, !types.contains("Object"), !types.contains("External") {
-      forbidden(
+      reportForbidden(
         "metrics",
         "must specify at least one Object or External metric to support scaling to zero replicas")
     }
@@ -63,24 +68,24 @@ extension Validator {
 
   private mutating func validateMetric(_ metric: AutoscalingV2.MetricSpec) {
     let type = metric.type
-    if type.isEmpty { required("type", "must specify a metric source type") }
+    if type.isEmpty { reportRequired("type", "must specify a metric source type") }
     let known = Self.sources.map(\.type)
     // Kubernetes reports this twice: once for the type and once for its source field.
     if !known.contains(type) {
-      unsupported("type", type, known)
-      unsupported("type", type, known)
+      reportUnsupported("type", type, known)
+      reportUnsupported("type", type, known)
     }
     let present = Self.sources.filter { metric.json[$0.field]?.object != nil }
     if present.count == 1, let source = metric.json[present[0].field]?.object {
-      within(present[0].field) { $0.validateMetricSource(source, present[0].type) }
+      withFieldPath(present[0].field) { $0.validateMetricSource(source, present[0].type) }
     }
     let expected = Self.sources.first { $0.type == type }
     if let expected, metric.json[expected.field]?.object == nil {
-      required(expected.field, "must populate information for the given metric source")
+      reportRequired(expected.field, "must populate information for the given metric source")
     }
     guard present.count != 1 else { return }
     for other in present where other.type != type {
-      forbidden(other.field, "must populate the given metric source only")
+      reportForbidden(other.field, "must populate the given metric source only")
     }
   }
 
@@ -92,17 +97,17 @@ extension Validator {
     switch type {
     case "Resource", "ContainerResource":
       let resource = AutoscalingV2.ContainerResourceMetricSource(source)
-      if resource.name.isEmpty { required("name", "must specify a resource name") }
+      if resource.name.isEmpty { reportRequired("name", "must specify a resource name") }
       if type == "ContainerResource", resource.container.isEmpty {
-        required("container", "must specify a container")
+        reportRequired("container", "must specify a container")
       }
       validateMetricTarget(target)
       switch (target.averageUtilization != nil, average != nil) {
       case (true, true):
-        forbidden(
+        reportForbidden(
           "target.averageValue", "may not set both a target raw value and a target utilization")
       case (false, false):
-        required(
+        reportRequired(
           "target.averageUtilization",
           "must set either a target raw value or a target utilization")
       case (true, false), (false, true): break
@@ -112,24 +117,24 @@ extension Validator {
       validateMetricName(objectSource.metric.name)
       validateMetricTarget(target)
       if !hasValue, average == nil {
-        required("target.averageValue", "must set either a target value or averageValue")
+        reportRequired("target.averageValue", "must set either a target value or averageValue")
       }
     case "Pods":
       validateMetricName(objectSource.metric.name)
       validateMetricTarget(target)
       if average == nil || average?.isZero == true || average?.isNegative == true {
-        required("target.averageValue", "must specify a positive target averageValue")
+        reportRequired("target.averageValue", "must specify a positive target averageValue")
       }
     default:
       validateMetricName(objectSource.metric.name)
       validateMetricTarget(target)
       switch (hasValue, average != nil) {
       case (true, true):
-        forbidden(
+        reportForbidden(
           "target.value",
           "may not set both a target value for metric and a per-pod target")
       case (false, false):
-        required(
+        reportRequired(
           "target.averageValue",
           "must set either a target value for metric or a per-pod target")
       case (true, false), (false, true): break
@@ -138,24 +143,24 @@ extension Validator {
   }
 
   private mutating func validateMetricName(_ name: String) {
-    if name.isEmpty { required("metric.name", "must specify a metric name") }
-    invalid("metric.name", name, NameSyntax.validatePathSegment(name))
+    if name.isEmpty { reportRequired("metric.name", "must specify a metric name") }
+    reportInvalid("metric.name", name, NameSyntax.validatePathSegment(name))
   }
 
   private mutating func validateMetricTarget(_ target: AutoscalingV2.MetricTarget) {
-    within("target") { validator in
+    withFieldPath("target") { validator in
       let type = target.type
-      if type.isEmpty { validator.required("type", "must specify a metric target type") }
+      if type.isEmpty { validator.reportRequired("type", "must specify a metric target type") }
       if !["Utilization", "Value", "AverageValue"].contains(type) {
-        validator.invalid(
+        validator.reportInvalid(
           "type", type, "must be either Utilization, Value, or AverageValue")
       }
       for (field, value) in [("value", target.value), ("averageValue", target.averageValue)] {
         guard let value, value.isZero || value.isNegative else { continue }
-        validator.invalid(field, value.description, "must be positive")
+        validator.reportInvalid(field, value.description, "must be positive")
       }
       if let percent = target.averageUtilization, percent < 1 {
-        validator.invalid("averageUtilization", percent, "must be greater than 0")
+        validator.reportInvalid("averageUtilization", percent, "must be greater than 0")
       }
     }
   }
@@ -168,25 +173,25 @@ extension Validator {
   private mutating func validateScalingRules(_ rules: AutoscalingV2.HPAScalingRules) {
     if let window = rules.stabilizationWindowSeconds {
       if window < 0 {
-        invalid(
+        reportInvalid(
           "stabilizationWindowSeconds", window, "must be greater than or equal to zero")
       }
       if window > Self.stabilizationSecondsMax {
-        invalid(
+        reportInvalid(
           "stabilizationWindowSeconds", window,
           "must be less than or equal to \(Self.stabilizationSecondsMax)")
       }
     }
     validateOneOf(["Disabled", "Max", "Min"], "selectPolicy", rules.selectPolicy)
-    if rules.policies.isEmpty { required("policies", "must specify at least one Policy") }
+    if rules.policies.isEmpty { reportRequired("policies", "must specify at least one Policy") }
     forEach("policies", rules.policies) { validator, policy in
       validator.validateOneOf(["Percent", "Pods"], "type", policy.type)
       let period = policy.periodSeconds
       for (field, number) in [("value", policy.value), ("periodSeconds", period)] {
-        if number <= 0 { validator.invalid(field, number, "must be greater than zero") }
+        if number <= 0 { validator.reportInvalid(field, number, "must be greater than zero") }
       }
       if period > Self.periodSecondsMax {
-        validator.invalid(
+        validator.reportInvalid(
           "periodSeconds", period, "must be less than or equal to \(Self.periodSecondsMax)")
       }
     }
@@ -197,18 +202,18 @@ extension Validator {
   mutating func validatePodDisruptionBudget(_ object: JSONObject) {
     let spec = PolicyV1.PodDisruptionBudget(object).spec
     if spec.minAvailable != nil, spec.maxUnavailable != nil {
-      invalid(
+      reportInvalid(
         "spec", spec.value, as: "policy.PodDisruptionBudgetSpec",
         "minAvailable and maxUnavailable cannot be both set")
     }
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       for case (let field, let bound?) in [
         ("minAvailable", spec.minAvailable), ("maxUnavailable", spec.maxUnavailable),
       ] {
         let value = validator.validateCountOrPercent(field, bound)
         validator.validateAtMost100Percent(field, value)
       }
-      validator.ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+      validator.withObjectIfPresent("selector", spec.selector) { $0.validateLabelSelector($1) }
       validator.validateOneOf(
         ["AlwaysAllow", "IfHealthyBudget"], "unhealthyPodEvictionPolicy",
         spec.unhealthyPodEvictionPolicy)

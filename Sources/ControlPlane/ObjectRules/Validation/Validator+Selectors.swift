@@ -13,7 +13,7 @@ extension Validator {
       validator.validateSelectorOperator(of: requirement)
       validator.validateQualifiedName("key", requirement.key)
       validator.forEach("values", requirement.values) {
-        $0.invalid(nil, $1, NameSyntax.validateLabelValue($1))
+        $0.reportInvalid(nil, $1, NameSyntax.validateLabelValue($1))
       }
     }
   }
@@ -21,24 +21,26 @@ extension Validator {
   mutating func validateSelectorOperator(of requirement: MetaV1.LabelSelectorRequirement) {
     let values = requirement.values
     switch requirement.operator {
-    case "In", "NotIn": if values.isEmpty { required("values", Self.valuesRequiredMessage) }
+    case "In", "NotIn": if values.isEmpty { reportRequired("values", Self.valuesRequiredMessage) }
     case "Exists", "DoesNotExist":
-      if !values.isEmpty { forbidden("values", Self.valuesForbiddenMessage) }
-    case let other: invalid("operator", other, "not a valid selector operator")
+      if !values.isEmpty { reportForbidden("values", Self.valuesForbiddenMessage) }
+    case let other: reportInvalid("operator", other, "not a valid selector operator")
     }
   }
 
   mutating func validateAffinity(_ affinity: CoreV1.Affinity) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
     let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-    ifObject("nodeAffinity", affinity.nodeAffinity) { validator, affinity in
-      validator.ifObject(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
+    withObjectIfPresent("nodeAffinity", affinity.nodeAffinity) { validator, affinity in
+      validator.withObjectIfPresent(
+        required, affinity.requiredDuringSchedulingIgnoredDuringExecution
+      ) {
         $0.validateNodeSelector($1)
       }
       validator.forEach(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
         validator, term in
         validator.validateWeight(term.weight)
-        validator.within("preference") { $0.validateNodeSelectorTerm(term.preference) }
+        validator.withFieldPath("preference") { $0.validateNodeSelectorTerm(term.preference) }
       }
     }
     // Affinity and anti-affinity have the same fields.
@@ -46,14 +48,14 @@ extension Validator {
     for (field, affinity) in [
       ("podAffinity", affinity.podAffinity), ("podAntiAffinity", antiAffinity),
     ] {
-      ifObject(field, affinity) { validator, affinity in
+      withObjectIfPresent(field, affinity) { validator, affinity in
         validator.forEach(required, affinity.requiredDuringSchedulingIgnoredDuringExecution) {
           $0.validatePodAffinityTerm($1)
         }
         validator.forEach(preferred, affinity.preferredDuringSchedulingIgnoredDuringExecution) {
           validator, term in
           validator.validateWeight(term.weight)
-          validator.ifObject("podAffinityTerm", of: term.json) {
+          validator.withObjectIfPresent("podAffinityTerm", of: term.json) {
             $0.validatePodAffinityTerm(.init($1))
           }
         }
@@ -62,12 +64,12 @@ extension Validator {
   }
 
   private mutating func validateWeight(_ weight: Int64) {
-    if !(1...100).contains(weight) { invalid("weight", weight, "must be in the range 1-100") }
+    if !(1...100).contains(weight) { reportInvalid("weight", weight, "must be in the range 1-100") }
   }
 
   mutating func validateNodeSelector(_ selector: CoreV1.NodeSelector) {
     if selector.nodeSelectorTerms.isEmpty {
-      required("nodeSelectorTerms", "must have at least one node selector term")
+      reportRequired("nodeSelectorTerms", "must have at least one node selector term")
     }
     forEach("nodeSelectorTerms", selector.nodeSelectorTerms) { $0.validateNodeSelectorTerm($1) }
   }
@@ -79,12 +81,12 @@ extension Validator {
     }
     forEach("matchFields", term.matchFields) { validator, requirement in
       if requirement.values.count != 1 {
-        validator.required(
+        validator.reportRequired(
           "values",
           "must be only one value when `operator` is 'In' or 'NotIn' for node field selector")
       }
       if requirement.key != "metadata.name" {
-        validator.invalid("key", requirement.key, "not a valid field selector key")
+        validator.reportInvalid("key", requirement.key, "not a valid field selector key")
       }
     }
   }
@@ -94,7 +96,7 @@ extension Validator {
       return validateSelectorOperator(of: .init(requirement.json))
     }
     if requirement.values.count != 1 {
-      required("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
+      reportRequired("values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
     }
   }
 
@@ -102,20 +104,22 @@ extension Validator {
   private mutating func validateLabelKeys(
     _ field: String, _ keys: [String], extending selector: MetaV1.LabelSelector?
   ) {
-    if !keys.isEmpty, selector == nil { forbidden(field, "needs a labelSelector") }
-    forEach(field, keys) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
+    if !keys.isEmpty, selector == nil { reportForbidden(field, "needs a labelSelector") }
+    forEach(field, keys) { $0.reportInvalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
   }
 
   private mutating func validatePodAffinityTerm(_ term: CoreV1.PodAffinityTerm) {
-    ifObject("labelSelector", term.labelSelector) { $0.validateLabelSelector($1) }
-    ifObject("namespaceSelector", term.namespaceSelector) { $0.validateLabelSelector($1) }
+    withObjectIfPresent("labelSelector", term.labelSelector) { $0.validateLabelSelector($1) }
+    withObjectIfPresent("namespaceSelector", term.namespaceSelector) {
+      $0.validateLabelSelector($1)
+    }
     validateLabelKeys("matchLabelKeys", term.matchLabelKeys, extending: term.labelSelector)
     validateLabelKeys("mismatchLabelKeys", term.mismatchLabelKeys, extending: term.labelSelector)
     // These errors have the path of the field, not of the element.
     for namespace in term.namespaces {
-      invalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
+      reportInvalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
     }
-    if term.topologyKey.isEmpty { required("topologyKey", "can not be empty") }
+    if term.topologyKey.isEmpty { reportRequired("topologyKey", "can not be empty") }
     validateQualifiedName("topologyKey", term.topologyKey)
   }
 
@@ -123,9 +127,9 @@ extension Validator {
     var seen: Set<[String]> = []
     forEach("topologySpreadConstraints", spec.topologySpreadConstraints) { validator, constraint in
       let skew = constraint.maxSkew
-      if skew <= 0 { validator.invalid("maxSkew", skew, "must be greater than zero") }
+      if skew <= 0 { validator.reportInvalid("maxSkew", skew, "must be greater than zero") }
       if constraint.topologyKey.isEmpty {
-        validator.required("topologyKey", "can not be empty")
+        validator.reportRequired("topologyKey", "can not be empty")
       } else {
         validator.validateQualifiedName("topologyKey", constraint.topologyKey)
       }
@@ -134,17 +138,21 @@ extension Validator {
         ["DoNotSchedule", "ScheduleAnyway"], "whenUnsatisfiable", unsatisfiable)
       let key = constraint.topologyKey
       if !seen.insert([key, unsatisfiable]).inserted {
-        validator.duplicate("{topologyKey, whenUnsatisfiable}", "{\(key), \(unsatisfiable)}")
+        validator.reportDuplicate("{topologyKey, whenUnsatisfiable}", "{\(key), \(unsatisfiable)}")
       }
       if let domains = constraint.minDomains {
-        if domains <= 0 { validator.invalid("minDomains", domains, "must be greater than zero") }
+        if domains <= 0 {
+          validator.reportInvalid("minDomains", domains, "must be greater than zero")
+        }
         if unsatisfiable != "DoNotSchedule" {
-          validator.invalid(
+          validator.reportInvalid(
             "minDomains", domains,
             "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not \(unsatisfiable)")
         }
       }
-      validator.ifObject("labelSelector", constraint.labelSelector) { $0.validateLabelSelector($1) }
+      validator.withObjectIfPresent("labelSelector", constraint.labelSelector) {
+        $0.validateLabelSelector($1)
+      }
       validator.validateLabelKeys(
         "matchLabelKeys", constraint.matchLabelKeys, extending: constraint.labelSelector)
       validator.validateOneOf(
@@ -161,26 +169,27 @@ extension Validator {
       let (value, effect) = (toleration.value, toleration.effect)
       if !key.isEmpty { validator.validateQualifiedName("key", key) }
       if key.isEmpty, operation != "Exists" {
-        validator.invalid(
+        validator.reportInvalid(
           "operator", operation,
           "operator must be Exists when `key` is empty, which means \"match all values and all "
             + "keys\"")
       }
       if toleration.tolerationSeconds != nil, effect != "NoExecute" {
-        validator.invalid(
+        validator.reportInvalid(
           "effect", effect, "effect must be 'NoExecute' when `tolerationSeconds` is set")
       }
       switch operation {
       case "", "Equal":
         let messages = NameSyntax.validateLabelValue(value)
         if !messages.isEmpty {
-          validator.invalid("operator", value, messages.joined(separator: ";"))
+          validator.reportInvalid("operator", value, messages.joined(separator: ";"))
         }
       case "Exists":
         if !value.isEmpty {
-          validator.invalid("operator", value, "value must be empty when `operator` is 'Exists'")
+          validator.reportInvalid(
+            "operator", value, "value must be empty when `operator` is 'Exists'")
         }
-      default: validator.unsupported("operator", operation, ["Equal", "Exists"])
+      default: validator.reportUnsupported("operator", operation, ["Equal", "Exists"])
       }
       if !effect.isEmpty { validator.validateOneOf(Self.taintEffects, "effect", effect) }
     }

@@ -10,7 +10,7 @@ extension Validator {
 
   mutating func validateService(_ object: JSONObject) {
     let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateServiceType(spec)
       validator.validateServicePorts(spec)
       validator.validateLabels("selector", spec.fields.selector)
@@ -26,28 +26,28 @@ extension Validator {
   }
 
   private mutating func validateServiceType(_ spec: ServiceSpecFields) {
-    if spec.ports.isEmpty, !spec.isHeadless, spec.type != "ExternalName" { required("ports") }
+    if spec.ports.isEmpty, !spec.isHeadless, spec.type != "ExternalName" { reportRequired("ports") }
     switch spec.type {
     case "LoadBalancer", "NodePort":
       for (position, port) in spec.fields.ports.enumerated()
       where spec.type == "LoadBalancer" && port.port == 10250 {
-        invalid(
+        reportInvalid(
           "ports[\(position)].port", 10250,
           "may not expose port 10250 externally since it is used by kubelet")
       }
       if spec.isHeadless {
-        invalid(
+        reportInvalid(
           "clusterIPs[0]", "None", "may not be set to 'None' for \(spec.type) services")
       }
     case "ExternalName":
       let detail = "may not be set for ExternalName services"
-      if !spec.addresses.isEmpty { forbidden("clusterIPs", detail) }
-      if !spec.families.isEmpty { forbidden("ipFamilies", detail) }
-      if spec.fields.ipFamilyPolicy != nil { forbidden("ipFamilyPolicy", detail) }
+      if !spec.addresses.isEmpty { reportForbidden("clusterIPs", detail) }
+      if !spec.families.isEmpty { reportForbidden("ipFamilies", detail) }
+      if spec.fields.ipFamilyPolicy != nil { reportForbidden("ipFamilyPolicy", detail) }
       let name = spec.fields.externalName
-      if name.isEmpty { return required("externalName") }
+      if name.isEmpty { return reportRequired("externalName") }
       let domain = name.hasSuffix(bytes: ".") ? String(name.dropLast()) : name
-      invalid("externalName", domain, NameSyntax.validateSubdomain(domain))
+      reportInvalid("externalName", domain, NameSyntax.validateSubdomain(domain))
     default: break
     }
   }
@@ -57,10 +57,10 @@ extension Validator {
     var seen: Set<String> = []
     forEach("ports", spec.fields.ports) { validator, port in
       if port.name.isEmpty {
-        if spec.ports.count > 1 { validator.required("name") }
+        if spec.ports.count > 1 { validator.reportRequired("name") }
       } else {
-        validator.invalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
-        if !names.insert(port.name).inserted { validator.duplicate("name", port.name) }
+        validator.reportInvalid("name", port.name, NameSyntax.validateDNS1123Label(port.name))
+        if !names.insert(port.name).inserted { validator.reportDuplicate("name", port.name) }
       }
       validator.validatePortNumber("port", port.port)
       validator.requireOneOf(Self.protocols, "protocol", port.protocol)
@@ -78,13 +78,13 @@ extension Validator {
   mutating func validatePortNumberOrName(_ field: String, _ port: IntOrString?) {
     switch port ?? .int(0) {
     case .int(let number): validatePortNumber(field, Int64(number))
-    case .string(let text): invalid(field, text, NameSyntax.validatePortName(text))
+    case .string(let text): reportInvalid(field, text, NameSyntax.validatePortName(text))
     }
   }
 
   mutating func validateQualifiedName(_ field: String, _ name: String?) {
     guard let name else { return }
-    invalid(field, name, NameSyntax.validateQualifiedName(name))
+    reportInvalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
   private mutating func validateSessionAffinity(_ spec: ServiceSpecFields) {
@@ -92,13 +92,13 @@ extension Validator {
     guard spec.fields.sessionAffinity == "ClientIP" else { return }
     let detail = "when session affinity type is ClientIP"
     guard let client = spec.fields.sessionAffinityConfig?.clientIP else {
-      return required("sessionAffinityConfig", detail)
+      return reportRequired("sessionAffinityConfig", detail)
     }
     guard let seconds = client.timeoutSeconds else {
-      return required("sessionAffinityConfig.clientIP.timeoutSeconds", detail)
+      return reportRequired("sessionAffinityConfig.clientIP.timeoutSeconds", detail)
     }
     if !(1...86_400).contains(seconds) {
-      invalid(
+      reportInvalid(
         "sessionAffinityConfig.clientIP.timeoutSeconds", seconds,
         "must be greater than 0 and less than 86400")
     }
@@ -112,7 +112,7 @@ extension Validator {
   }
 
   mutating func reportInvalidAddress(_ text: String, _ field: String? = nil) {
-    invalid(field, text, AddressSyntax.invalidAddressMessage)
+    reportInvalid(field, text, AddressSyntax.invalidAddressMessage)
   }
 
   /// Rejects addresses whose meaning depends on the host (ValidateNonSpecialIP). An endpoint on a
@@ -121,17 +121,17 @@ extension Validator {
     _ text: String, _ field: String? = nil, isOnNode: Bool = false
   ) {
     guard let address = AddressLiteral(text) else {
-      return invalid(field, text, "must be a valid IP address")
+      return reportInvalid(field, text, "must be a valid IP address")
     }
-    if address.isUnspecified { invalid(field, text, "may not be unspecified (\(text))") }
+    if address.isUnspecified { reportInvalid(field, text, "may not be unspecified (\(text))") }
     if address.isLoopback && !isOnNode {
-      invalid(field, text, "may not be in the loopback range (127.0.0.0/8, ::1/128)")
+      reportInvalid(field, text, "may not be in the loopback range (127.0.0.0/8, ::1/128)")
     }
     if address.isLinkLocal {
-      invalid(field, text, "may not be in the link-local range (169.254.0.0/16, fe80::/10)")
+      reportInvalid(field, text, "may not be in the link-local range (169.254.0.0/16, fe80::/10)")
     }
     if address.isLinkLocalMulticast {
-      invalid(
+      reportInvalid(
         field, text, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)")
     }
   }
@@ -142,7 +142,7 @@ extension Validator {
       let number = port.nodePort
       guard number != 0 else { return }
       if spec.type == "ClusterIP" {
-        validator.forbidden("nodePort", "may not be used when `type` is 'ClusterIP'")
+        validator.reportForbidden("nodePort", "may not be used when `type` is 'ClusterIP'")
       }
       if !seen.insert("\(port.protocol) \(number)").inserted {
         validator.report(.duplicate, "nodePort", value: String(number))
@@ -155,7 +155,7 @@ extension Validator {
     // Kubernetes capitalizes this field name in errors.
     let ranges = "LoadBalancerSourceRanges"
     let networks = spec.fields.loadBalancerSourceRanges
-    if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
+    if !networks.isEmpty, !isBalanced { reportForbidden(ranges, Self.onlyLoadBalancers) }
     for (position, network) in networks.enumerated() {
       let trimmed = network.trimmingSpaces
       if !AddressSyntax.isCIDR(trimmed) {
@@ -163,13 +163,13 @@ extension Validator {
       }
     }
     if spec.fields.allocateLoadBalancerNodePorts != nil, !isBalanced {
-      forbidden("allocateLoadBalancerNodePorts", Self.onlyLoadBalancers)
+      reportForbidden("allocateLoadBalancerNodePorts", Self.onlyLoadBalancers)
     }
     validateLoadBalancerClass(spec)
   }
 
   mutating func reportInvalidNetwork(_ text: String, _ field: String? = nil) {
-    invalid(field, text, AddressSyntax.invalidNetworkMessage)
+    reportInvalid(field, text, AddressSyntax.invalidNetworkMessage)
   }
 
   private mutating func validateLoadBalancerClass(_ spec: ServiceSpecFields) {
@@ -177,7 +177,7 @@ extension Validator {
     if spec.type == "LoadBalancer" {
       validateQualifiedName("loadBalancerClass", name)
     } else {
-      forbidden("loadBalancerClass", Self.onlyLoadBalancers)
+      reportForbidden("loadBalancerClass", Self.onlyLoadBalancers)
     }
   }
 
@@ -186,7 +186,7 @@ extension Validator {
     if spec.isExternallyAccessible {
       requireOneOf(Self.policies, "externalTrafficPolicy", external)
     } else if !external.isEmpty {
-      invalid(
+      reportInvalid(
         "externalTrafficPolicy", external,
         "may only be set for externally-accessible services")
     }
@@ -195,7 +195,7 @@ extension Validator {
       if spec.needsHealthPort {
         validatePortNumber("healthCheckNodePort", port)
       } else {
-        invalid(
+        reportInvalid(
           "healthCheckNodePort", port,
           "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'")
       }
@@ -211,12 +211,12 @@ extension Validator {
   mutating func validateServiceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let spec = ServiceSpecFields(CoreV1.Service(object).spec.json)
     let before = ServiceSpecFields(CoreV1.Service(old).spec.json)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateClusterIPsUpdate(spec, replacing: before)
       if spec.type == "LoadBalancer", before.type == "LoadBalancer",
         spec.fields.loadBalancerClass != before.fields.loadBalancerClass
       {
-        validator.invalid(
+        validator.reportInvalid(
           "loadBalancerClass", spec.fields.loadBalancerClass ?? "", "may not change once set")
       }
       // Kubernetes validates the class twice for an update.
@@ -231,11 +231,11 @@ extension Validator {
       !(spec.isHeadless && before.isHeadless), !before.addresses.isEmpty
     else { return }
     guard !spec.addresses.isEmpty else {
-      return invalid("clusterIPs[0]", list: [], "primary clusterIP can not be unset")
+      return reportInvalid("clusterIPs[0]", list: [], "primary clusterIP can not be unset")
     }
     for (position, pair) in zip(spec.addresses, before.addresses).enumerated()
     where pair.0 != pair.1 {
-      invalid("clusterIPs[\(position)]", list: spec.addresses, "may not change once set")
+      reportInvalid("clusterIPs[\(position)]", list: spec.addresses, "may not change once set")
     }
   }
 }

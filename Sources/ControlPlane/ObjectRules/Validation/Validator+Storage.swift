@@ -9,10 +9,10 @@ extension Validator {
   ]
 
   private mutating func validateAccessModes(_ modes: [String], _ missingMessage: String) {
-    if modes.isEmpty { required("accessModes", missingMessage) }
+    if modes.isEmpty { reportRequired("accessModes", missingMessage) }
     for mode in modes { validateOneOf(Self.accessModes, "accessModes", mode) }
     if modes.contains("ReadWriteOncePod"), modes.contains(where: { $0 != "ReadWriteOncePod" }) {
-      forbidden("accessModes", "may not use ReadWriteOncePod with other access modes")
+      reportForbidden("accessModes", "may not use ReadWriteOncePod with other access modes")
     }
   }
 
@@ -24,16 +24,16 @@ extension Validator {
 
   mutating func validatePersistentVolumeClaim(_ object: JSONObject) {
     let spec = CoreV1.PersistentVolumeClaim(object).spec
-    within("spec") { $0.validateClaimSpec(spec) }
+    withFieldPath("spec") { $0.validateClaimSpec(spec) }
   }
 
   mutating func validateClaimSpec(_ spec: CoreV1.PersistentVolumeClaimSpec) {
     validateAccessModes(spec.accessModes, "at least 1 access mode is required")
-    ifObject("selector", spec.selector) { $0.validateLabelSelector($1) }
+    withObjectIfPresent("selector", spec.selector) { $0.validateLabelSelector($1) }
     if let storage = spec.resources.requests["storage"] {
       validatePositive("resources[storage]", storage)
     } else {
-      required("resources[storage]")
+      reportRequired("resources[storage]")
     }
     validateClassName(spec.storageClassName ?? "")
     validateOneOf(["Block", "Filesystem"], "volumeMode", spec.volumeMode)
@@ -41,7 +41,7 @@ extension Validator {
       validateSubdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
     }
     for field in ["dataSource", "dataSourceRef"] {
-      ifObject(field, of: spec.json) { validator, source in
+      withObjectIfPresent(field, of: spec.json) { validator, source in
         guard (source["apiGroup"]?.string ?? "").isEmpty else {
           return validator.validateTypedReference(source)
         }
@@ -52,13 +52,13 @@ extension Validator {
     if let source = spec.dataSource, let reference = spec.dataSourceRef,
       ["apiGroup", "kind", "name"].contains(where: { source.json[$0] != reference.json[$0] })
     {
-      forbidden("dataSource", "must be equal to dataSourceRef")
+      reportForbidden("dataSource", "must be equal to dataSourceRef")
     }
   }
 
   private mutating func validatePositive(_ field: String?, _ quantity: Quantity) {
     guard quantity.isZero || quantity.isNegative else { return }
-    invalid(field, quantity.description, "must be greater than zero")
+    reportInvalid(field, quantity.description, "must be greater than zero")
   }
 
   private static let claimImmutableMessage = """
@@ -88,13 +88,14 @@ extension Validator {
       // Kubernetes appends a diff here, whose format is not part of the API.
       let names = Set((spec.json.members + before.json.members).map(\.name)).sorted()
       let changed = names.filter { spec.json[$0] != before.json[$0] }
-      forbidden("spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
+      reportForbidden(
+        "spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
     let requested = claim.spec.resources.requests["storage"] ?? .zero
     if requested < before.resources.requests["storage"] ?? .zero,
       requested <= claim.status.capacity["storage"] ?? .zero
     {
-      forbidden(
+      reportForbidden(
         "spec.resources.requests.storage", "field can not be less than status.capacity")
     }
   }
@@ -107,7 +108,7 @@ extension Validator {
     let name = "volume.beta.kubernetes.io/storage-class"
     let (before, after) = (old.metadata.annotations[name], claim.metadata.annotations[name])
     guard after != before, after != nil || claim.spec.storageClassName != before else { return }
-    invalid("metadata.annotations.\(name)", after ?? "", "field is immutable")
+    reportInvalid("metadata.annotations.\(name)", after ?? "", "field is immutable")
   }
 
   // MARK: - PersistentVolume
@@ -121,7 +122,7 @@ extension Validator {
 
   mutating func validatePersistentVolume(_ object: JSONObject) {
     let spec = CoreV1.PersistentVolume(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateAccessModes(spec.accessModes, "")
       validator.validateCapacity(of: spec)
       let policy = spec.persistentVolumeReclaimPolicy
@@ -131,16 +132,16 @@ extension Validator {
       }
       validator.validateVolumeSource(of: spec)
       if policy == "Recycle", spec.hostPath?.path == "/" {
-        validator.forbidden(
+        validator.reportForbidden(
           "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'")
       }
       validator.validateClassName(spec.storageClassName)
       validator.validateSubdomain("volumeAttributesClassName", spec.volumeAttributesClassName)
       if spec.volumeAttributesClassName != nil, spec.csi == nil {
-        validator.required("csi", "volumeAttributesClassName needs a CSI volume")
+        validator.reportRequired("csi", "volumeAttributesClassName needs a CSI volume")
       }
       if let affinity = spec.nodeAffinity {
-        validator.within("nodeAffinity.required") {
+        validator.withFieldPath("nodeAffinity.required") {
           $0.validateNodeSelector(affinity.required ?? .empty)
         }
       }
@@ -150,16 +151,16 @@ extension Validator {
 
   private mutating func validateCapacity(of spec: CoreV1.PersistentVolumeSpec) {
     let capacity = spec.capacity
-    if capacity.isEmpty { required("capacity") }
+    if capacity.isEmpty { reportRequired("capacity") }
     if capacity["storage"] == nil || capacity.json.members.count > 1 {
       report(
         .unsupported, "capacity",
         value: GoStringFormatting.formatStruct("core.ResourceList", spec.capacity.value),
-        Self.supported(["storage"]))
+        Self.supportedValuesMessage(["storage"]))
     }
-    within("capacity") { validator in
+    withFieldPath("capacity") { validator in
       for (name, quantity) in capacity.entries {
-        validator.within(key: name) { $0.validatePositive(nil, quantity) }
+        validator.withFieldPath(key: name) { $0.validatePositive(nil, quantity) }
       }
     }
   }
@@ -168,9 +169,9 @@ extension Validator {
     requireOneObject(of: Self.volumeSources, in: spec.json, "volume type") {
       validator, field, source in
       if field == "local", spec.nodeAffinity?.required == nil {
-        validator.required("nodeAffinity", "Local volume requires node affinity")
+        validator.reportRequired("nodeAffinity", "Local volume requires node affinity")
       }
-      validator.within(field) { $0.validatePersistentSource(field, source) }
+      validator.withFieldPath(field) { $0.validatePersistentSource(field, source) }
     }
   }
 
@@ -179,13 +180,13 @@ extension Validator {
     case "hostPath", "nfs": validateVolumeSource(field, source)
     case "local":
       let path = CoreV1.LocalVolumeSource(source).path
-      if path.isEmpty { required("path") } else { validateNoBacksteps("path", path) }
+      if path.isEmpty { reportRequired("path") } else { validateNoBacksteps("path", path) }
     case "csi":
       let csi = CoreV1.CSIPersistentVolumeSource(source)
       validateDriverName("driver", csi.driver)
-      if csi.volumeHandle.isEmpty { required("volumeHandle") }
+      if csi.volumeHandle.isEmpty { reportRequired("volumeHandle") }
       for member in source.members where member.name.hasSuffix(bytes: "SecretRef") {
-        ifObject(member.name, of: source) { validator, secret in
+        withObjectIfPresent(member.name, of: source) { validator, secret in
           validator.requireStrings(["name"], of: secret)
           validator.validateSubdomain("name", secret["name"]?.string)
           validator.requireName(
@@ -197,11 +198,11 @@ extension Validator {
   }
 
   mutating func validateDriverName(_ field: String?, _ name: String) {
-    if name.isEmpty { required(field) }
+    if name.isEmpty { reportRequired(field) }
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
     }
-    invalid(field, name, NameSyntax.validateSubdomain(name.lowercased()))
+    reportInvalid(field, name, NameSyntax.validateSubdomain(name.lowercased()))
   }
 
   mutating func validatePersistentVolumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
@@ -212,16 +213,16 @@ extension Validator {
     if before.csi?.controllerExpandSecretRef == nil { spec.csi?.controllerExpandSecretRef = nil }
     let changed = Self.volumeSources.filter { spec.json[$0] != before.json[$0] }
     if !changed.isEmpty {
-      forbidden(
+      reportForbidden(
         "spec.persistentvolumesource",
         "spec.persistentvolumesource is immutable after creation\n"
           + changed.joined(separator: ", ") + "\n")
     }
     if let mode = spec.volumeMode, mode != before.volumeMode {
-      invalid("spec.volumeMode", mode, "field is immutable")
+      reportInvalid("spec.volumeMode", mode, "field is immutable")
     }
     if let affinity = before.nodeAffinity, affinity != spec.nodeAffinity {
-      forbidden("spec.nodeAffinity", "field is immutable")
+      reportForbidden("spec.nodeAffinity", "field is immutable")
     }
   }
 }

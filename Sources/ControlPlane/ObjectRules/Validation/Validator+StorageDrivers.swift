@@ -17,13 +17,15 @@ extension Validator {
       validator.forEach("matchLabelExpressions", term.matchLabelExpressions) {
         validator, expression in
         validator.validateQualifiedName("key", expression.key)
-        if expression.values.isEmpty { validator.required("values") }
+        if expression.values.isEmpty { validator.reportRequired("values") }
       }
     }
   }
 
   private mutating func validateParameterNames(of object: JSONObject) {
-    if object["parameters"]?[""] != nil { invalid("parameters", "", "may not have an empty key") }
+    if object["parameters"]?[""] != nil {
+      reportInvalid("parameters", "", "may not have an empty key")
+    }
   }
 
   mutating func validateStorageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
@@ -34,17 +36,17 @@ extension Validator {
       && before.provisioner == DefaultStorageClass.builtInProvisioner
     if isBuiltIn, after.provisioner != before.provisioner { return }
     for field in ["parameters", "provisioner", "reclaimPolicy"] where object[field] != old[field] {
-      forbidden(field, "updates to \(field) are forbidden.")
+      reportForbidden(field, "updates to \(field) are forbidden.")
     }
     if after.volumeBindingMode != before.volumeBindingMode {
-      invalid("volumeBindingMode", after.volumeBindingMode ?? "", "field is immutable")
+      reportInvalid("volumeBindingMode", after.volumeBindingMode ?? "", "field is immutable")
     }
   }
 
   mutating func validateVolumeAttributesClass(_ object: JSONObject) {
     validateDriverName("driverName", object["driverName"]?.string ?? "")
     if object["parameters"]?.object?.isEmpty != false {
-      required("parameters", "must have at least one entry")
+      reportRequired("parameters", "must have at least one entry")
     }
     validateParameterNames(of: object)
   }
@@ -52,13 +54,13 @@ extension Validator {
   mutating func validateVolumeAttributesClassUpdate(_ object: JSONObject, replacing old: JSONObject)
   {
     for field in ["driverName", "parameters"] where object[field] != old[field] {
-      forbidden(field, "updates to \(field) are forbidden.")
+      reportForbidden(field, "updates to \(field) are forbidden.")
     }
   }
 
   mutating func validateCSIDriver(_ object: JSONObject) {
     validateDriverName("metadata.name", StorageV1.CSIDriver(object).metadata.name)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       let spec = StorageV1.CSIDriver(object).spec
       validator.forEach("volumeLifecycleModes", spec.volumeLifecycleModes) {
         $0.validateOneOf(["Ephemeral", "Persistent"], nil, $1)
@@ -69,14 +71,14 @@ extension Validator {
       validator.forEach("tokenRequests", spec.tokenRequests) { validator, request in
         validator.validateRange(600...1 << 32, "expirationSeconds", of: request.json)
         let audience = request.audience
-        if !audiences.insert(audience).inserted { validator.duplicate("audience", audience) }
+        if !audiences.insert(audience).inserted { validator.reportDuplicate("audience", audience) }
       }
     }
   }
 
   mutating func validateCSIDriverUpdate(_ object: JSONObject, replacing old: JSONObject) {
     for field in ["attachRequired", "volumeLifecycleModes"] {
-      ifObject("spec", of: object) {
+      withObjectIfPresent("spec", of: object) {
         $0.validateImmutableValue(field, of: $1, replacing: old["spec"]?.object ?? JSONObject())
       }
     }
@@ -84,31 +86,32 @@ extension Validator {
 
   mutating func validateCSINode(_ object: JSONObject) {
     var names: Set<String> = []
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.forEach("drivers", StorageV1.CSINode(object).spec.drivers) { validator, driver in
         validator.validateDriverName("name", driver.name)
-        if driver.nodeID.isEmpty { validator.required("nodeID") }
+        if driver.nodeID.isEmpty { validator.reportRequired("nodeID") }
         validator.validateNonnegative("allocatable.count", driver.allocatable?.count)
         validator.forEach("topologyKeys", driver.topologyKeys) {
-          $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1))
+          $0.reportInvalid(nil, $1, NameSyntax.validateQualifiedName($1))
         }
-        if !names.insert(driver.name).inserted { validator.duplicate("name", driver.name) }
+        if !names.insert(driver.name).inserted { validator.reportDuplicate("name", driver.name) }
       }
     }
   }
 
   mutating func validateVolumeAttachment(_ object: JSONObject) {
     let spec = StorageV1.VolumeAttachment(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateDriverName("attacher", spec.attacher)
       let source = spec.source
-      validator.within("source") { validator in
+      validator.withFieldPath("source") { validator in
         _ = validator.requireExactlyOne(
           of: ["inlineVolumeSpec", "persistentVolumeName"], in: source.json)
         validator.validateSubdomain("persistentVolumeName", source.persistentVolumeName)
-        validator.ifObject("inlineVolumeSpec", source.inlineVolumeSpec) { validator, volume in
-          if volume.accessModes.isEmpty { validator.required("accessModes") }
-          if volume.csi == nil { validator.required("csi") }
+        validator.withObjectIfPresent("inlineVolumeSpec", source.inlineVolumeSpec) {
+          validator, volume in
+          if volume.accessModes.isEmpty { validator.reportRequired("accessModes") }
+          if volume.csi == nil { validator.reportRequired("csi") }
         }
       }
       validator.validateSubdomain("nodeName", spec.nodeName)
@@ -117,7 +120,7 @@ extension Validator {
 
   mutating func validateVolumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["spec"] != old["spec"] else { return }
-    invalid("spec", object["spec"], as: "storage.VolumeAttachmentSpec", "field is immutable")
+    reportInvalid("spec", object["spec"], as: "storage.VolumeAttachmentSpec", "field is immutable")
   }
 
   mutating func validateCSIStorageCapacity(_ object: JSONObject) {
@@ -125,10 +128,10 @@ extension Validator {
     validateSubdomain("storageClassName", capacity.storageClassName)
     for field in ["capacity", "maximumVolumeSize"] {
       if let quantity = Quantity(json: object[field]), quantity.isNegative {
-        invalid(field, quantity.description, "must be greater than or equal to 0")
+        reportInvalid(field, quantity.description, "must be greater than or equal to 0")
       }
     }
-    ifObject("nodeTopology", capacity.nodeTopology) { $0.validateLabelSelector($1) }
+    withObjectIfPresent("nodeTopology", capacity.nodeTopology) { $0.validateLabelSelector($1) }
   }
 
   mutating func validateCSIStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {

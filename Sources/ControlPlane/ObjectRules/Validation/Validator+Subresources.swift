@@ -5,12 +5,12 @@ import Objects
 extension Validator {
   /// Validates a namespace's `spec.finalizers` (ValidateNamespaceFinalizeUpdate).
   mutating func validateNamespaceFinalizers(_ object: JSONObject) {
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.forEach("finalizers", CoreV1.Namespace(object).spec.finalizers) {
         validator, finalizer in
-        validator.invalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
+        validator.reportInvalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
         if !finalizer.utf8.contains(UInt8(ascii: "/")), finalizer != "kubernetes" {
-          validator.invalid(
+          validator.reportInvalid(
             nil, finalizer, "name is neither a standard finalizer name nor is it fully qualified")
         }
       }
@@ -33,11 +33,11 @@ extension Validator {
     let volumes = PodVolumeNames(of: spec)
     var names = Set((spec.containers + spec.initContainers).map(\.name))
     let targets = Set(spec.containers.map(\.name))
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.forEach("ephemeralContainers", spec.ephemeralContainers) { validator, container in
         validator.validateContainer(.init(container.json), volumes: volumes)
         let name = container.name
-        if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
+        if !name.isEmpty, !names.insert(name).inserted { validator.reportDuplicate("name", name) }
         if !container.targetContainerName.isEmpty, !targets.contains(container.targetContainerName)
         {
           validator.report(
@@ -46,7 +46,7 @@ extension Validator {
         }
         for member in container.json.members where !Self.ephemeralFields.contains(member.name) {
           if member.name == "resources", member.value.object?.isEmpty == true { continue }
-          validator.forbidden(member.name, "cannot be set for an Ephemeral Container")
+          validator.reportForbidden(member.name, "cannot be set for an Ephemeral Container")
         }
       }
       validator.validateExistingEphemeralContainers(spec, replacing: CoreV1.Pod(old).spec)
@@ -62,7 +62,7 @@ extension Validator {
       guard current != container else { continue }
       let name = GoStringFormatting.quoted(container.name)
       let change = current == nil ? "removed" : "changed"
-      forbidden(
+      reportForbidden(
         "ephemeralContainers", "existing ephemeral containers \(name) may not be \(change)\n")
     }
   }
@@ -76,13 +76,13 @@ extension Validator {
   mutating func validateResize(_ object: JSONObject, replacing old: JSONObject) {
     let (spec, before) = (CoreV1.Pod(object).spec, CoreV1.Pod(old).spec)
     guard before.resources == nil, spec.resources == nil else {
-      return forbidden("spec.resources", "pods with pod-level resources cannot be resized")
+      return reportForbidden("spec.resources", "pods with pod-level resources cannot be resized")
     }
     let oldClass = PodDefaults.qosClass(of: before.json)
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       for ((list, new), (_, old)) in zip(spec.containerLists, before.containerLists) {
         guard old.count == new.count else {
-          validator.forbidden(list, "\(list) may not be added or removed on resize")
+          validator.reportForbidden(list, "\(list) may not be added or removed on resize")
           continue
         }
         validator.forEach(list, Array(zip(new, old))) {
@@ -91,16 +91,16 @@ extension Validator {
       }
     }
     guard PodDefaults.qosClass(of: spec.json) != oldClass else { return }
-    invalid("spec", oldClass, "Pod QOS Class may not change as a result of resizing")
+    reportInvalid("spec", oldClass, "Pod QOS Class may not change as a result of resizing")
   }
 
   private mutating func validateResize(
     container: CoreV1.Container, of list: String, replacing old: CoreV1.Container
   ) {
     guard container.name == old.name else {
-      return forbidden("name", "\(list) may not be renamed or reordered on resize")
+      return reportForbidden("name", "\(list) may not be renamed or reordered on resize")
     }
-    within("resources") { validator in
+    withFieldPath("resources") { validator in
       validator.validateResources(container.resources)
       var changesOthers = false
       for (field, new, before) in [
@@ -108,12 +108,14 @@ extension Validator {
         ("limits", container.resources.limits, old.resources.limits),
       ] {
         if Self.resizable.contains(where: { before[$0] != nil && new[$0] == nil }) {
-          validator.forbidden(field, "resource \(field) cannot be removed")
+          validator.reportForbidden(field, "resource \(field) cannot be removed")
         }
         let others = (new.entries + before.entries).filter { !Self.resizable.contains($0.name) }
         if others.contains(where: { new[$0.name] != before[$0.name] }) { changesOthers = true }
       }
-      if changesOthers { validator.forbidden(nil, "only cpu and memory resources are mutable") }
+      if changesOthers {
+        validator.reportForbidden(nil, "only cpu and memory resources are mutable")
+      }
     }
   }
 }

@@ -20,12 +20,12 @@ extension Validator {
       let name = volume.name
       validator.requireOneObject(of: Self.sources, in: volume.json, "volume type") {
         validator, field, source in
-        validator.within(field) { $0.validateVolumeSource(field, source) }
+        validator.withFieldPath(field) { $0.validateVolumeSource(field, source) }
       }
-      if name.isEmpty { return validator.required("name") }
+      if name.isEmpty { return validator.reportRequired("name") }
       let messages = NameSyntax.validateDNSLabel(name)
-      validator.invalid("name", name, messages)
-      if messages.isEmpty, !volumes.insert(volume) { validator.duplicate("name", name) }
+      validator.reportInvalid("name", name, messages)
+      if messages.isEmpty, !volumes.insert(volume) { validator.reportDuplicate("name", name) }
     }
     return volumes
   }
@@ -35,7 +35,7 @@ extension Validator {
     switch field {
     case "emptyDir":
       if let limit = CoreV1.EmptyDirVolumeSource(source).sizeLimit, limit.isNegative {
-        forbidden("sizeLimit", "SizeLimit field must be a valid resource quantity")
+        reportForbidden("sizeLimit", "SizeLimit field must be a valid resource quantity")
       }
     case "hostPath": validateHostPath(.init(source))
     case "secret":
@@ -45,7 +45,7 @@ extension Validator {
     case "nfs":
       requireStrings(["server", "path"], of: source)
       let path = source["path"]?.string ?? ""
-      if !path.hasPrefix(bytes: "/") { invalid("path", path, "must be an absolute path") }
+      if !path.hasPrefix(bytes: "/") { reportInvalid("path", path, "must be an absolute path") }
     case "persistentVolumeClaim": requireStrings(["claimName"], of: source)
     case "image": validateOneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
     case "downwardAPI": validateDownwardAPI(.init(source))
@@ -53,15 +53,19 @@ extension Validator {
     case "csi", "flexVolume": requireStrings(["driver"], of: source)
     case "ephemeral":
       guard let template = CoreV1.EphemeralVolumeSource(source).volumeClaimTemplate else {
-        return required("volumeClaimTemplate")
+        return reportRequired("volumeClaimTemplate")
       }
-      within("volumeClaimTemplate.spec") { $0.validateClaimSpec(template.spec) }
+      withFieldPath("volumeClaimTemplate.spec") { $0.validateClaimSpec(template.spec) }
     default: break
     }
   }
 
   private mutating func validateHostPath(_ source: CoreV1.HostPathVolumeSource) {
-    if source.path.isEmpty { required("path") } else { validateNoBacksteps("path", source.path) }
+    if source.path.isEmpty {
+      reportRequired("path")
+    } else {
+      validateNoBacksteps("path", source.path)
+    }
     validateOneOf(
       [
         "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File",
@@ -71,11 +75,11 @@ extension Validator {
 
   private mutating func validateFileMode(_ field: String, _ mode: Int64?) {
     guard let mode, !(0...0o777).contains(mode) else { return }
-    invalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")
+    reportInvalid(field, mode, "must be a number between 0 and 0777 (octal), both inclusive")
   }
 
   private mutating func validateNamedFiles(of source: CoreV1.ConfigMapVolumeSource) {
-    if source.name.isEmpty { required("name") }
+    if source.name.isEmpty { reportRequired("name") }
     validateFiles(of: source)
   }
 
@@ -83,7 +87,7 @@ extension Validator {
   private mutating func validateFiles(of source: CoreV1.ConfigMapVolumeSource) {
     validateFileMode("defaultMode", source.defaultMode)
     forEach("items", source.items) { validator, item in
-      if item.key.isEmpty { validator.required("key") }
+      if item.key.isEmpty { validator.reportRequired("key") }
       validator.validateFile(at: item.path, mode: item.mode)
     }
   }
@@ -92,11 +96,11 @@ extension Validator {
   /// (validateLocalNonReservedPath).
   private mutating func validateFile(at path: String, mode: Int64?) {
     if path.isEmpty {
-      required("path")
+      reportRequired("path")
     } else {
       validateDescendingPath("path", path)
       if path.hasPrefix(bytes: ".."), !path.hasPrefix(bytes: "../") {
-        invalid("path", path, "must not start with '..'")
+        reportInvalid("path", path, "must not start with '..'")
       }
     }
     validateFileMode("mode", mode)
@@ -108,15 +112,15 @@ extension Validator {
       validator.validateFile(at: item.path, mode: item.mode)
       switch (item.fieldRef != nil, item.resourceFieldRef) {
       case (true, .some):
-        validator.forbidden(
+        validator.reportForbidden(
           nil, "fieldRef and resourceFieldRef can not be specified simultaneously")
       case (false, let reference?):
-        validator.within("resourceFieldRef") { validator in
-          if reference.containerName.isEmpty { validator.required("containerName") }
+        validator.withFieldPath("resourceFieldRef") { validator in
+          if reference.containerName.isEmpty { validator.reportRequired("containerName") }
           validator.validateResourceReference(reference)
         }
       case (false, nil):
-        validator.required(nil, "one of fieldRef and resourceFieldRef is required")
+        validator.reportRequired(nil, "one of fieldRef and resourceFieldRef is required")
       case (true, nil): break
       }
     }
@@ -131,20 +135,24 @@ extension Validator {
     validateProjectedPaths(of: source)
     forEach("sources", source.sources) { validator, source in
       if Self.projections.count(where: { source.json[$0]?.object != nil }) > 1 {
-        validator.forbidden(nil, "may not specify more than 1 volume type per source")
+        validator.reportForbidden(nil, "may not specify more than 1 volume type per source")
       }
-      validator.ifObject("serviceAccountToken", source.serviceAccountToken) { validator, token in
+      validator.withObjectIfPresent("serviceAccountToken", source.serviceAccountToken) {
+        validator, token in
         if let seconds = token.expirationSeconds, seconds < 600 || seconds > 1 << 32 {
           let limit = seconds < 600 ? "less than 10 minutes" : "larger than 2^32 seconds"
-          validator.invalid("expirationSeconds", seconds, "may not specify a duration \(limit)")
+          validator.reportInvalid(
+            "expirationSeconds", seconds, "may not specify a duration \(limit)")
         }
-        if token.path.isEmpty { validator.required("path") }
+        if token.path.isEmpty { validator.reportRequired("path") }
       }
-      validator.ifObject("configMap", source.configMap) {
+      validator.withObjectIfPresent("configMap", source.configMap) {
         $0.validateNamedFiles(of: .init($1.json))
       }
-      validator.ifObject("secret", source.secret) { $0.validateNamedFiles(of: .init($1.json)) }
-      validator.ifObject("downwardAPI", source.downwardAPI) {
+      validator.withObjectIfPresent("secret", source.secret) {
+        $0.validateNamedFiles(of: .init($1.json))
+      }
+      validator.withObjectIfPresent("downwardAPI", source.downwardAPI) {
         $0.validateDownwardAPI(.init($1.json))
       }
     }
@@ -158,7 +166,7 @@ extension Validator {
         // The items of all three sources have a path.
         let files = CoreV1.ConfigMapProjection(value: source.json[field])
         for path in files.items.map(\.path) where !path.isEmpty && !paths.insert(path).inserted {
-          invalid(nil, files.json["name"]?.string ?? path, "conflicting duplicate paths")
+          reportInvalid(nil, files.json["name"]?.string ?? path, "conflicting duplicate paths")
         }
       }
     }

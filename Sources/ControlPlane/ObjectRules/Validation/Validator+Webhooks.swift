@@ -9,8 +9,8 @@ extension Validator {
     var names: Set<String> = []
     forEach("webhooks", of: object) { validator, hook, _ in
       let name = hook["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.validateQualifiedDomain(name))
-      if !names.insert(name).inserted { validator.duplicate("name", name) }
+      validator.reportInvalid("name", name, NameSyntax.validateQualifiedDomain(name))
+      if !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       validator.validateWebhook(hook)
     }
   }
@@ -23,25 +23,25 @@ extension Validator {
     let effects = ["None", "NoneOnDryRun"]
     let effect = hook["sideEffects"]?.string ?? ""
     if effect.isEmpty {
-      required("sideEffects", "must specify one of \(effects.joined(separator: ", "))")
+      reportRequired("sideEffects", "must specify one of \(effects.joined(separator: ", "))")
     } else if !effects.contains(effect) {
-      unsupported("sideEffects", effect, effects)
+      reportUnsupported("sideEffects", effect, effects)
     }
     if let seconds = hook["timeoutSeconds"]?.int64, !(1...30).contains(seconds) {
-      invalid(
+      reportInvalid(
         "timeoutSeconds", seconds, "the timeout value must be between 1 and 30 seconds")
     }
     for field in ["namespaceSelector", "objectSelector"] {
-      ifObject(field, of: hook) { $0.validateLabelSelector(.init($1)) }
+      withObjectIfPresent(field, of: hook) { $0.validateLabelSelector(.init($1)) }
     }
     validateClientConfiguration("clientConfig", hook["clientConfig"])
     validateMatchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)
     let field = "admissionReviewVersions"
     let versions = (hook[field]?.array ?? []).compactMap(\.string)
     if versions.isEmpty {
-      required(field, "must specify one of v1, v1beta1")
+      reportRequired(field, "must specify one of v1, v1beta1")
     } else if !versions.contains(where: { $0 == "v1" || $0 == "v1beta1" }) {
-      invalid(field, list: versions, "must include at least one of v1, v1beta1")
+      reportInvalid(field, list: versions, "must include at least one of v1, v1beta1")
     }
   }
 
@@ -49,7 +49,7 @@ extension Validator {
 
   mutating func validateOperationRule(_ rule: JSONObject) {
     let operations = (rule["operations"]?.array ?? []).compactMap(\.string)
-    if operations.isEmpty { required("operations") }
+    if operations.isEmpty { reportRequired("operations") }
     if operations.count > 1, operations.contains("*") {
       report(
         .invalid, "operations",
@@ -60,14 +60,14 @@ extension Validator {
     forEachString("operations", of: rule) { $0.validateOneOf(Self.operations, nil, $1) }
     for (field, noun) in [("apiGroups", "API groups"), ("apiVersions", "API versions")] {
       let values = (rule[field]?.array ?? []).compactMap(\.string)
-      if values.isEmpty { required(field) }
+      if values.isEmpty { reportRequired(field) }
       if values.count > 1, values.contains("*") {
-        invalid(field, list: values, "if '*' is present, must not specify other \(noun)")
+        reportInvalid(field, list: values, "if '*' is present, must not specify other \(noun)")
       }
     }
     requireLists(["resources"], of: rule)
     for field in ["apiVersions", "resources"] {
-      forEachString(field, of: rule) { if $1.isEmpty { $0.required() } }
+      forEachString(field, of: rule) { if $1.isEmpty { $0.reportRequired() } }
     }
     validateOneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
@@ -77,25 +77,25 @@ extension Validator {
     let url = client["url"]?.string
     let service = client["service"]?.object
     guard (url == nil) != (service == nil) else {
-      return required(field, "exactly one of url or service is required")
+      return reportRequired(field, "exactly one of url or service is required")
     }
-    within(field) { validator in
+    withFieldPath(field) { validator in
       if let url { validator.validateWebhookURL(url) }
-      validator.ifObject("service", of: client) { validator, service in
+      validator.withObjectIfPresent("service", of: client) { validator, service in
         for field in ["name", "namespace"] where (service[field]?.string ?? "").isEmpty {
-          validator.required(field, "service \(field) is required")
+          validator.reportRequired(field, "service \(field) is required")
         }
         if let path = service["path"]?.string, !path.isEmpty {
           if !path.hasPrefix(bytes: "/") || path.contains(bytes: "//") {
-            validator.invalid("path", path, "must be an absolute path without empty segments")
+            validator.reportInvalid("path", path, "must be an absolute path without empty segments")
           }
           for segment in path.split(byte: "/") {
-            validator.invalid("path", path, NameSyntax.validateSubdomain(String(segment)))
+            validator.reportInvalid("path", path, NameSyntax.validateSubdomain(String(segment)))
           }
         }
         if let port = service["port"]?.int64 {
           for message in NameSyntax.validatePortNumber(port) {
-            validator.invalid("port", port, "port is not valid: \(message)")
+            validator.reportInvalid("port", port, "port is not valid: \(message)")
           }
         }
       }
@@ -107,14 +107,14 @@ extension Validator {
     let parts = url.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let scheme = parts.count == 2 ? String(parts[0]) : ""
     if scheme != "https" {
-      invalid("url", scheme, "'https' is the only allowed URL scheme; \(form)")
+      reportInvalid("url", scheme, "'https' is the only allowed URL scheme; \(form)")
     }
     let rest = parts.count == 2 ? parts[1] : parts[0]
     let host = rest.hasPrefix(bytes: "//") ? rest.dropFirst(2).prefix { $0 != "/" } : ""
-    if host.isEmpty { invalid("url", String(host), "host must be specified; \(form)") }
+    if host.isEmpty { reportInvalid("url", String(host), "host must be specified; \(form)") }
     for (mark, what) in [("@", "user information is"), ("#", "fragments are")]
     where url.contains(mark) {
-      invalid("url", url, "\(what) not permitted in the URL")
+      reportInvalid("url", url, "\(what) not permitted in the URL")
     }
   }
 }

@@ -6,7 +6,7 @@ import Objects
 extension Validator {
   mutating func validateDeployment(_ object: JSONObject) {
     let spec = AppsV1.Deployment(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateNonnegative("replicas", spec.replicas)
       validator.validateSelectorAndTemplate(spec.selector, spec.template)
       validator.validateStrategy(of: spec)
@@ -14,7 +14,7 @@ extension Validator {
       validator.validateNonnegative("revisionHistoryLimit", spec.revisionHistoryLimit)
       validator.validateNonnegative("progressDeadlineSeconds", spec.progressDeadlineSeconds)
       if let deadline = spec.progressDeadlineSeconds, deadline <= spec.minReadySeconds {
-        validator.invalid(
+        validator.reportInvalid(
           "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
       }
     }
@@ -22,7 +22,7 @@ extension Validator {
 
   mutating func validateReplicaSet(_ object: JSONObject) {
     let spec = AppsV1.ReplicaSet(object).spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateNonnegative("replicas", spec.replicas)
       validator.validateNonnegative("minReadySeconds", spec.minReadySeconds)
       validator.validateSelectorAndTemplate(spec.selector, spec.template)
@@ -33,17 +33,18 @@ extension Validator {
     _ selector: MetaV1.LabelSelector?, _ template: CoreV1.PodTemplateSpec
   ) {
     if let selector {
-      within("selector") { $0.validateLabelSelector(selector) }
+      withFieldPath("selector") { $0.validateLabelSelector(selector) }
       // Kubernetes uses the same message for ReplicaSets.
       validateNonemptySelector(selector, "deployment")
     } else {
-      required("selector")
+      reportRequired("selector")
     }
     guard let parsed = try? LabelSelector(json: selector?.value) else {
-      return invalid("selector", selector?.value, as: "v1.LabelSelector", "invalid label selector")
+      return reportInvalid(
+        "selector", selector?.value, as: "v1.LabelSelector", "invalid label selector")
     }
     // ValidatePodTemplateSpecForReplicaSet.
-    within("template") { validator in
+    withFieldPath("template") { validator in
       validator.validateTemplateLabels(template.metadata, selectedBy: parsed)
       validator.validatePodTemplate(template)
       validator.validateLongRunningTemplate(template, "ReplicaSet")
@@ -66,10 +67,10 @@ extension Validator {
     validateLabels("labels", meta.labels)
     validateAnnotations(meta.annotations)
     let podSpec = template.spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validatePodSpec(podSpec, isTemplate: true)
       if !podSpec.ephemeralContainers.isEmpty {
-        validator.forbidden(
+        validator.reportForbidden(
           "ephemeralContainers", "ephemeral containers not allowed in pod template")
       }
     }
@@ -78,10 +79,10 @@ extension Validator {
   /// Requires a template for long-running pods: restart policy Always and no deadline.
   mutating func validateLongRunningTemplate(_ template: CoreV1.PodTemplateSpec, _ kind: String) {
     let podSpec = template.spec
-    within("spec") { validator in
+    withFieldPath("spec") { validator in
       validator.validateOneOf(["Always"], "restartPolicy", of: podSpec.json)
       if podSpec.activeDeadlineSeconds != nil {
-        validator.forbidden(
+        validator.reportForbidden(
           "activeDeadlineSeconds", "activeDeadlineSeconds in \(kind) is not Supported")
       }
     }
@@ -93,24 +94,24 @@ extension Validator {
     switch strategy.type {
     case "Recreate":
       if rolling != nil {
-        forbidden(
+        reportForbidden(
           "strategy.rollingUpdate", "may not be specified when strategy `type` is 'Recreate'")
       }
     case "RollingUpdate":
-      within("strategy.rollingUpdate") { $0.validateRollingUpdate(rolling ?? .empty) }
+      withFieldPath("strategy.rollingUpdate") { $0.validateRollingUpdate(rolling ?? .empty) }
     default:
       report(
         .unsupported, "strategy",
         value: GoStringFormatting.formatStruct("apps.DeploymentStrategy", spec.strategy.value),
-        Self.supported(["Recreate", "RollingUpdate"]))
+        Self.supportedValuesMessage(["Recreate", "RollingUpdate"]))
     }
   }
 
   private mutating func validateRollingUpdate(_ rolling: AppsV1.RollingUpdateDeployment) {
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
-    if Self.number(unavailable) == 0, Self.number(surge) == 0 {
-      invalid("maxUnavailable", amount: unavailable, "may not be 0 when `maxSurge` is 0")
+    if Self.integerOrPercentValue(unavailable) == 0, Self.integerOrPercentValue(surge) == 0 {
+      reportInvalid("maxUnavailable", amount: unavailable, "may not be 0 when `maxSurge` is 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -120,12 +121,12 @@ extension Validator {
     switch value {
     case .int(let number): validateNonnegative(field, Int64(number))
     case .string(let text):
-      if !NameSyntax.isPercent(text) { invalid(field, amount: value, NameSyntax.percent) }
+      if !NameSyntax.isPercent(text) { reportInvalid(field, amount: value, NameSyntax.percent) }
     }
     return value
   }
 
-  static func number(_ value: IntOrString) -> Int64 {
+  static func integerOrPercentValue(_ value: IntOrString) -> Int64 {
     switch value {
     case .int(let number): Int64(number)
     case .string: value.percent ?? 0
@@ -138,7 +139,7 @@ extension Validator {
     // ReplicaSets and DaemonSets have the selector in the same field.
     let selector = AppsV1.Deployment(object).spec.selector
     guard selector != AppsV1.Deployment(old).spec.selector else { return }
-    invalid("spec.selector", selector?.value, as: "v1.LabelSelector", "field is immutable")
+    reportInvalid("spec.selector", selector?.value, as: "v1.LabelSelector", "field is immutable")
   }
 
   // MARK: - Status
@@ -152,13 +153,13 @@ extension Validator {
     let replicas = AnyKind.Status(status).replicas
     for counter in counters where counter != "replicas" && counter != "unavailableReplicas" {
       if let count = status[counter]?.int64, count > replicas {
-        invalid(counter, count, "cannot be greater than status.replicas")
+        reportInvalid(counter, count, "cannot be greater than status.replicas")
       }
     }
     if let available = status["availableReplicas"]?.int64,
       available > status["readyReplicas"]?.int64 ?? 0
     {
-      invalid("availableReplicas", available, "cannot be greater than readyReplicas")
+      reportInvalid("availableReplicas", available, "cannot be greater than readyReplicas")
     }
   }
 }

@@ -32,37 +32,37 @@ struct Validator {
   @inline(never) private mutating func pop() { path.removeLast() }
 
   /// Runs `body` with `field` appended to the current field path.
-  mutating func within(_ field: String, _ body: (inout Validator) -> Void) {
+  mutating func withFieldPath(_ field: String, _ body: (inout Validator) -> Void) {
     push(.field(field))
     body(&self)
     pop()
   }
 
-  mutating func within(key: String, _ body: (inout Validator) -> Void) {
+  mutating func withFieldPath(key: String, _ body: (inout Validator) -> Void) {
     push(.key(key))
     body(&self)
     pop()
   }
 
-  mutating func within(index: Int, _ body: (inout Validator) -> Void) {
+  mutating func withFieldPath(index: Int, _ body: (inout Validator) -> Void) {
     push(.index(index))
     body(&self)
     pop()
   }
 
   /// Runs `body` with a member and its field path, if the member is an object.
-  mutating func ifObject(
+  mutating func withObjectIfPresent(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject) -> Void
   ) {
     guard case .object(let object)? = parent[field] else { return }
-    within(field) { body(&$0, object) }
+    withFieldPath(field) { body(&$0, object) }
   }
 
   /// Runs `body` with a member and its field path, if the member is set.
-  mutating func ifObject<View: ObjectView>(
+  mutating func withObjectIfPresent<View: ObjectView>(
     _ field: String, _ view: View?, _ body: (inout Validator, View) -> Void
   ) {
-    if let view { within(field) { body(&$0, view) } }
+    if let view { withFieldPath(field) { body(&$0, view) } }
   }
 
   /// Runs `body` with each element of a list and its field path.
@@ -145,55 +145,56 @@ struct Validator {
   }
 
   @inline(never)
-  mutating func required(_ field: String? = nil, _ detail: String = "") {
+  mutating func reportRequired(_ field: String? = nil, _ detail: String = "") {
     report(.required, field, detail)
   }
 
   @inline(never)
-  mutating func forbidden(_ field: String? = nil, _ detail: String) {
+  mutating func reportForbidden(_ field: String? = nil, _ detail: String) {
     report(.forbidden, field, detail)
   }
 
   @inline(never)
-  mutating func invalid(_ field: String? = nil, _ text: String, _ detail: String) {
+  mutating func reportInvalid(_ field: String? = nil, _ text: String, _ detail: String) {
     report(.invalid, field, value: Self.quoted(text), detail)
   }
 
   @inline(never)
-  mutating func invalid(_ field: String? = nil, _ number: Int64, _ detail: String) {
+  mutating func reportInvalid(_ field: String? = nil, _ number: Int64, _ detail: String) {
     report(.invalid, field, value: String(number), detail)
   }
 
   /// Reports an invalid struct. `goType` is the name of its type in Kubernetes' messages.
   @inline(never)
-  mutating func invalid(_ field: String?, _ value: JSONValue?, as goType: String, _ detail: String)
-  {
+  mutating func reportInvalid(
+    _ field: String?, _ value: JSONValue?, as goType: String, _ detail: String
+  ) {
     report(.invalid, field, value: GoStringFormatting.formatStruct(goType, value), detail)
   }
 
   @inline(never)
-  mutating func invalid(_ field: String, list: [String], _ detail: String) {
+  mutating func reportInvalid(_ field: String, list: [String], _ detail: String) {
     report(.invalid, field, value: GoStringFormatting.formatList(list), detail)
   }
 
-  mutating func invalid(_ field: String, amount: IntOrString, _ detail: String) {
+  mutating func reportInvalid(_ field: String, amount: IntOrString, _ detail: String) {
     report(.invalid, field, value: GoStringFormatting.formatIntOrString(amount), detail)
   }
 
   /// Reports one error for each message.
   @inline(never)
-  mutating func invalid(_ field: String? = nil, _ text: String, _ messages: [String]) {
-    for message in messages { invalid(field, text, message) }
+  mutating func reportInvalid(_ field: String? = nil, _ text: String, _ messages: [String]) {
+    for message in messages { reportInvalid(field, text, message) }
   }
 
   @inline(never)
-  mutating func duplicate(_ field: String? = nil, _ text: String) {
+  mutating func reportDuplicate(_ field: String? = nil, _ text: String) {
     report(.duplicate, field, value: Self.quoted(text))
   }
 
   @inline(never)
-  mutating func unsupported(_ field: String? = nil, _ value: String, _ supported: [String]) {
-    report(.unsupported, field, value: Self.quoted(value), Self.supported(supported))
+  mutating func reportUnsupported(_ field: String? = nil, _ value: String, _ supported: [String]) {
+    report(.unsupported, field, value: Self.quoted(value), Self.supportedValuesMessage(supported))
   }
 
   /// Quotes only as much as a `FieldError` keeps. Hundreds of errors can have the same long value.
@@ -201,14 +202,14 @@ struct Validator {
     GoStringFormatting.quoted(text.truncated(bytesMax: FieldError.textBytesMax))
   }
 
-  static func supported(_ values: [String]) -> String {
+  static func supportedValuesMessage(_ values: [String]) -> String {
     "supported values: " + values.map(GoStringFormatting.quoted).joined(separator: ", ")
   }
 
   // MARK: - Common checks
 
   mutating func validateOneOf(_ supported: [String], _ field: String?, _ text: String?) {
-    if let text, !supported.contains(text) { unsupported(field, text, supported) }
+    if let text, !supported.contains(text) { reportUnsupported(field, text, supported) }
   }
 
   mutating func validateOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
@@ -217,7 +218,11 @@ struct Validator {
 
   /// Requires the field, with one of the supported values. Defaulting has normally set it.
   mutating func requireOneOf(_ supported: [String], _ field: String, _ text: String?) {
-    if text?.isEmpty == false { validateOneOf(supported, field, text) } else { required(field) }
+    if text?.isEmpty == false {
+      validateOneOf(supported, field, text)
+    } else {
+      reportRequired(field)
+    }
   }
 
   mutating func requireOneOf(_ supported: [String], _ field: String, of parent: JSONObject) {
@@ -230,7 +235,7 @@ struct Validator {
 
   mutating func validateNonnegative(_ field: String, _ number: Int64?) {
     guard let number, number < 0 else { return }
-    invalid(field, number, "must be greater than or equal to 0")
+    reportInvalid(field, number, "must be greater than or equal to 0")
   }
 
   private func pathText(_ last: String?) -> String {

@@ -94,7 +94,7 @@ extension Kind {
     "validatingadmissionpolicybindings")
 
   private static func admissionKind(_ plural: String) -> Kind {
-    guard let kind = stored(plural: plural) else { preconditionFailure("\(plural) are kept") }
+    guard let kind = storedKind(plural: plural) else { preconditionFailure("\(plural) are kept") }
     return kind
   }
 }

@@ -51,12 +51,12 @@ public struct BootstrapPolicyReconciler: Reconciler {
         + policy.bindings.compactMap {
           Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedBinding)
         }
-      return ReconcilePlan(intents.map { Step([$0]) }, order: .independent)
+      return ReconcilePlan(intents.map { WriteStep([$0]) }, order: .independent)
     case .key:
       guard view[Self.metricsReader] == nil,
         let role = BootstrapPolicy.kubernetes.roles.first(where: { $0.key == Self.metricsReader })
       else { return .nothing }
-      return .writing(.create(.clusterRole, role.object))
+      return .singleWrite(.create(.clusterRole, role.object))
     }
   }
 

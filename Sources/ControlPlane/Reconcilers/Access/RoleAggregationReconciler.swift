@@ -44,7 +44,7 @@ public struct RoleAggregationReconciler: Reconciler {
     var updated = RBACV1.ClusterRole(role)
     guard rules != updated.rules else { return .nothing }
     updated.rules = rules
-    return .writing(.update(from: role, to: updated.json))
+    return .singleWrite(.update(from: role, to: updated.json))
   }
 
   private static func aggregationSelectors(of role: StoredObject) -> [LabelSelector] {

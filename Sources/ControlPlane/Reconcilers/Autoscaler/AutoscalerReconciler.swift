@@ -64,7 +64,7 @@ public struct AutoscalerReconciler: Reconciler {
       if view.syncedRevision < autoscaler.modRevision {
         return .waiting(for: autoscaler.modRevision)
       }
-      var report = AutoscalerReport(autoscaler, at: context.now)
+      var report = AutoscalerStatusBuilder(autoscaler, at: context.now)
       report.setUnableToScale(to: "get the target's current scale", error)
       report.warnings = [error]
       context.savedState = savedState
@@ -73,7 +73,7 @@ public struct AutoscalerReconciler: Reconciler {
     var decision = ScalingDecision(
       spec: spec, settings: settings, target: target,
       history: scalingHistory(of: target, in: savedState, context),
-      report: AutoscalerReport(autoscaler, at: context.now))
+      report: AutoscalerStatusBuilder(autoscaler, at: context.now))
     var request = target.usageRequest
     request.paths = spec.metrics.compactMap {
       CustomMetric($0, of: target.usageRequest, in: view)?.path
@@ -87,12 +87,12 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let autoscaler = view.activeObject(.horizontalPodAutoscaler, at: key) else {
       return .nothing
     }
-    var report = AutoscalerReport(autoscaler, at: context.now)
+    var report = AutoscalerStatusBuilder(autoscaler, at: context.now)
     report.setUnableToScale(
       to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
     report.warnings = [AutoscalerFailure("FailedRescale", "\(rejection)")]
@@ -112,8 +112,8 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Returns the usage response if it is recent and matches the request.
-  private func recentUsage(for request: UsageRequest, _ context: PlanContext)
-    -> UsageResponse.Outcome?
+  private func recentUsage(for request: PodMetricsRequest, _ context: PlanContext)
+    -> PodMetricsResponse.Outcome?
   {
     guard let response = context.usage, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)

@@ -12,7 +12,7 @@ struct CustomMetric {
   private let identifier: AutoscalingV2.MetricIdentifier
   private let source: Result<MetricSource, MetricSource.Failure>
 
-  init?(_ spec: AutoscalingV2.MetricSpec, of scaled: UsageRequest, in view: ClusterView) {
+  init?(_ spec: AutoscalingV2.MetricSpec, of scaled: PodMetricsRequest, in view: ClusterView) {
     let metricTarget: AutoscalingV2.MetricTarget
     if spec.type == "Pods", let pods = spec.pods {
       (subject, identifier, metricTarget) = (.pods(scaled.selector), pods.metric, pods.target)
@@ -48,9 +48,12 @@ struct CustomMetric {
       "FailedGet\(spec.type)Metric", "unable to get metric \(identifier.name): \(cause)")
   }
 
-  func milliValues(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128]
+  func metricValuesInMilliUnits(in outcome: PodMetricsResponse.Outcome) throws(AutoscalerFailure)
+    -> [String: Int128]
   {
-    do throws(MetricSource.Failure) { return try source.get().milliValues(in: outcome) } catch {
+    do throws(MetricSource.Failure) {
+      return try source.get().metricValuesInMilliUnits(in: outcome)
+    } catch {
       throw makeFetchFailure(error.text)
     }
   }

@@ -120,7 +120,9 @@ struct MetricSource {
   }
 
   /// Returns the values in thousandths, by the name of their pod or object.
-  func milliValues(in outcome: UsageResponse.Outcome) throws(Failure) -> [String: Int128] {
+  func metricValuesInMilliUnits(in outcome: PodMetricsResponse.Outcome) throws(Failure) -> [String:
+    Int128]
+  {
     guard case .measured(_, let documents) = outcome, let document = documents[path] else {
       throw Failure(text: "the metric was not read")
     }

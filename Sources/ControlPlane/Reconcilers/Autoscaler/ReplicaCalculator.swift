@@ -11,7 +11,7 @@ struct ReplicaCalculator {
   let settings: AutoscalerSettings
   let current: Int64
   let pods: [StoredObject]
-  let usage: UsageResponse.Outcome
+  let usage: PodMetricsResponse.Outcome
   let now: WallTime
 
   struct ReplicaProposal {
@@ -71,7 +71,7 @@ struct ReplicaCalculator {
   }
 
   func proposeReplicas(for metric: ResourceMetric) throws(AutoscalerFailure) -> ReplicaProposal {
-    let groups = try podGroups(for: metric)
+    let groups = try groupPodsByState(for: metric)
     guard groups.ready.pods > 0 else {
       throw metric.makeFetchFailure(
         "did not receive metrics for targeted pods (pods might be unready)")
@@ -86,7 +86,7 @@ struct ReplicaCalculator {
   }
 
   func proposeReplicas(for metric: CustomMetric) throws(AutoscalerFailure) -> ReplicaProposal {
-    let values = try metric.milliValues(in: usage)
+    let values = try metric.metricValuesInMilliUnits(in: usage)
     let (replicas, level): (Int64, Int64)
     if case .pods = metric.subject {
       var groups = PodsByState()
@@ -139,7 +139,8 @@ struct ReplicaCalculator {
     return ratio > 1 ? max(current, replicas) : min(current, replicas)
   }
 
-  private func podGroups(for metric: ResourceMetric) throws(AutoscalerFailure) -> PodsByState {
+  private func groupPodsByState(for metric: ResourceMetric) throws(AutoscalerFailure) -> PodsByState
+  {
     let measured = try usageByUID(for: metric)
     guard !pods.isEmpty else {
       throw metric.makeFetchFailure("no pods returned by selector while calculating replica count")

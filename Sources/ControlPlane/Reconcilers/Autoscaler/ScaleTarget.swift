@@ -42,8 +42,8 @@ struct ScaleTarget {
     (path, replicas) = (scale.path, scale.replicas)
   }
 
-  var usageRequest: UsageRequest {
-    UsageRequest(namespace: namespace, selector: selector)
+  var usageRequest: PodMetricsRequest {
+    PodMetricsRequest(namespace: namespace, selector: selector)
   }
 
   func pods(in view: ClusterView) -> [StoredObject] {
@@ -52,7 +52,7 @@ struct ScaleTarget {
 
   /// Returns the autoscalers whose targets select any of these pods. Multiple autoscalers would
   /// conflict.
-  func selectingAutoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
+  func autoscalersSelectingAny(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
     let owners = pods.compactMap(\.meta.controller)
     let theirOwners = owners.compactMap { view.object(uid: $0.uid)?.meta.controller }

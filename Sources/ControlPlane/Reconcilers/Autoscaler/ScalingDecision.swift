@@ -11,7 +11,7 @@ struct ScalingDecision {
   let settings: AutoscalerSettings
   let target: ScaleTarget
   var history: ScalingHistory
-  var report: AutoscalerReport
+  var report: AutoscalerStatusBuilder
 
   private typealias Size = (replicas: Int64, reason: String)
 
@@ -20,13 +20,18 @@ struct ScalingDecision {
   /// Whether metrics are needed. A target outside the replica bounds is scaled regardless of usage.
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
-  mutating func planScalingSteps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
+  mutating func planScalingSteps(by usage: PodMetricsResponse.Outcome, in view: ClusterView)
+    -> [WriteStep]
+  {
     report.setCondition(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
     report.status.currentReplicas = current
     report.status.json["currentMetrics"] = .null
-    guard let size = needsUsage ? desiredSize(by: usage, in: view) : sizeWithinBounds() else {
+    guard
+      let size = needsUsage
+        ? computeDesiredReplicas(by: usage, in: view) : replicasClampedToBounds()
+    else {
       return report.statusAndEventSteps(in: view)
     }
     report.status.desiredReplicas = size.replicas
@@ -39,7 +44,7 @@ struct ScalingDecision {
     return report.rescaleSteps(scaling: target, to: size.replicas, because: size.reason, in: view)
   }
 
-  private mutating func sizeWithinBounds() -> Size {
+  private mutating func replicasClampedToBounds() -> Size {
     guard current > 0 else {
       report.setCondition(
         .scalingActive, false, "ScalingDisabled",
@@ -52,10 +57,11 @@ struct ScalingDecision {
   }
 
   /// Returns the desired size, or nil if the metrics allow no decision.
-  private mutating func desiredSize(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size?
-  {
+  private mutating func computeDesiredReplicas(
+    by usage: PodMetricsResponse.Outcome, in view: ClusterView
+  ) -> Size? {
     let pods = target.pods(in: view)
-    guard checkSingleAutoscaler(among: target.selectingAutoscalers(of: pods, in: view)) else {
+    guard checkSingleAutoscaler(among: target.autoscalersSelectingAny(of: pods, in: view)) else {
       return nil
     }
     let calculator = ReplicaCalculator(

@@ -41,8 +41,11 @@ public struct NodeCertificateApprover: Reconciler {
     else { return .nothing }
     let requester = CertificatesV1.CertificateSigningRequest(stored).spec
     let isRenewal = requester.username.hasSameBytes(of: names.commonName)
-    let renewalGrant = isRenewal ? requester.bindingAndRole(for: "selfnodeclient", in: view) : nil
-    guard let grant = renewalGrant ?? requester.bindingAndRole(for: "nodeclient", in: view) else {
+    let renewalGrant =
+      isRenewal ? requester.authorizingBindingAndRole(for: "selfnodeclient", in: view) : nil
+    guard
+      let grant = renewalGrant ?? requester.authorizingBindingAndRole(for: "nodeclient", in: view)
+    else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
@@ -51,15 +54,17 @@ public struct NodeCertificateApprover: Reconciler {
       let denied = SigningRequest.Decision.denied.addingCondition(
         to: stored, reason: "NodeExists",
         message: "The Node \(name) already exists. Delete it first, or use another name.")
-      return .writing(.updateSubresource(from: stored, to: denied, .approval))
+      return .singleWrite(.updateSubresource(from: stored, to: denied, .approval))
     }
     let clientKind = renewalGrant == nil ? "kubelet" : "self kubelet"
     let approved = SigningRequest.Decision.approved.addingCondition(
       to: stored, reason: "AutoApproved",
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
     // The cache may still contain a permission that has been revoked.
-    let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
-    return .writing(.updateSubresource(from: stored, to: approved, .approval), guards: guards)
+    let guards =
+      grant.map(StepPrecondition.unchanged)
+      + (isRenewal ? [] : [StepPrecondition.absent(.object(node))])
+    return .singleWrite(.updateSubresource(from: stored, to: approved, .approval), guards: guards)
   }
 
   private static func awaitsApproval(_ request: SigningRequest) -> Bool {
@@ -70,7 +75,8 @@ public struct NodeCertificateApprover: Reconciler {
 
 extension CertificatesV1.CertificateSigningRequestSpec {
   /// Finds a binding and its role that let the requester create the subresource.
-  fileprivate func bindingAndRole(for subresource: String, in view: ClusterView) -> [StoredObject]?
+  fileprivate func authorizingBindingAndRole(for subresource: String, in view: ClusterView)
+    -> [StoredObject]?
   {
     let kind = Kind.certificateSigningRequest
     let attributes = AccessAttributes(

@@ -49,7 +49,7 @@ public struct SigningReconciler: Reconciler {
       updated.json = SigningRequest.Decision.failed.addingCondition(
         to: stored, reason: "SignerValidationFailure", message: failure.message)
     }
-    return .writing(.updateStatus(from: stored, to: updated.json))
+    return .singleWrite(.updateStatus(from: stored, to: updated.json))
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {

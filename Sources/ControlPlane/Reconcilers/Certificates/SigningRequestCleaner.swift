@@ -33,6 +33,6 @@ public struct SigningRequestCleaner: Reconciler {
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
     let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
     return remaining > .zero
-      ? ReconcilePlan(requeueAfter: remaining) : ReconcilePlan.writing(.delete(stored))
+      ? ReconcilePlan(requeueAfter: remaining) : ReconcilePlan.singleWrite(.delete(stored))
   }
 }

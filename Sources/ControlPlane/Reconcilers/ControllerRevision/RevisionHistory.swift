@@ -23,7 +23,7 @@ struct RevisionHistory {
 
   /// The revision that an undo has restored for the pods below a partition.
   var restored: ControllerRevision? {
-    revisions.last { $0.object.meta.annotations[RestoredRevision.annotation] != nil }
+    revisions.last { $0.object.meta.annotations[InitialControllerRevision.annotation] != nil }
   }
 
   /// The newest revision, if it has the set's current template.
@@ -42,38 +42,40 @@ struct RevisionHistory {
   /// Returns the next step toward making the current template the newest revision. An existing
   /// revision with the same template gets a new number. If the name of a new revision is in use,
   /// the collision count is incremented, which changes the name.
-  func recordTemplateStep(in view: ClusterView) -> Step {
+  func syncNewestRevisionStep(in view: ClusterView) -> WriteStep {
     let number = saturatingSum(revisions.last?.number ?? 0, 1)
     if let existing = revisions.last(where: isUpToDate)?.object {
       var renumbered = AppsV1.ControllerRevision(existing)
       renumbered.revision = number
-      return Step([.update(from: existing, to: renumbered.json)], guards: [.unchanged(set)])
+      return WriteStep([.update(from: existing, to: renumbered.json)], guards: [.unchanged(set)])
     }
     let collisions = AnyKind.Workload(set).status.collisionCount?.asCount ?? 0
     let hash = TemplateHash.hashString(of: template.value, collisions: collisions)
     let name = ControllerRevision.revisionName(of: set, hash: hash)
-    if let other = view[set.siblingKey(.controllerRevision, name)] {
+    if let other = view[set.keyInSameNamespace(.controllerRevision, name)] {
       var updated = AnyKind.Workload(set)
       updated.status.collisionCount = collisions + 1
-      return Step([.updateStatus(from: set, to: updated.json)], guards: [.unchanged(other)])
+      return WriteStep([.updateStatus(from: set, to: updated.json)], guards: [.unchanged(other)])
     }
     let revision = ControllerRevision.makeRevision(template, of: set, hash: hash, number: number)
-    return Step([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
+    return WriteStep([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
   }
 
   /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest revision and those in
   /// use are retained and not counted.
-  func pruneSteps(keeping labelsInUse: Set<String>) -> [Step] {
+  func pruneSteps(keeping labelsInUse: Set<String>) -> [WriteStep] {
     let limit = AnyKind.Workload(set).spec.revisionHistoryLimit?.asCount ?? 10
     let unused = revisions.dropLast().filter {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
     }
-    return unused.dropLast(Int(limit)).map { Step([.delete($0.object)], guards: [.unchanged(set)]) }
+    return unused.dropLast(Int(limit)).map {
+      WriteStep([.delete($0.object)], guards: [.unchanged(set)])
+    }
   }
 }
 
 extension StoredObject {
-  func siblingKey(_ kind: Kind, _ name: String) -> ObjectKey {
+  func keyInSameNamespace(_ kind: Kind, _ name: String) -> ObjectKey {
     ObjectKey(kind, namespace: objectKey?.namespace ?? "", name: name)
   }
 }

@@ -15,19 +15,19 @@ protocol RevisionedSetController: WorkloadController {
   func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool
   func planPodChanges(
     for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext
-  ) -> WorkloadSetDecision
+  ) -> WorkloadSetPlan
   /// Returns the status of a set that is being deleted, or nil to leave it unchanged. Its revisions
   /// may already be deleted.
   func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject?
   /// Returns the Event that reports a rejected step. The controller watches Events to avoid
   /// duplicates.
-  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
+  func rejectionEvent(of rejection: WriteRejection, for set: StoredObject) -> PlannedEvent
 }
 
 /// The writes and status that a controller plans for one StatefulSet or DaemonSet.
-struct WorkloadSetDecision {
+struct WorkloadSetPlan {
   /// The transactions to commit, which are independent of each other.
-  var steps: [Step] = []
+  var steps: [WriteStep] = []
   /// The `status` of the StatefulSet or DaemonSet before `steps` are committed.
   var status = JSONObject()
   /// The delays after which the decision may change without any change to the cluster.
@@ -64,7 +64,7 @@ extension RevisionedSetController {
     else {
       return ReconcilePlan(
         control.droppingUnselectedCreations(
-          [history.recordTemplateStep(in: view)], by: selector, in: view))
+          [history.syncNewestRevisionStep(in: view)], by: selector, in: view))
     }
     let decision = planPodChanges(for: set, in: view, context: &context)
     var steps = control.droppingUnselectedCreations(decision.steps, by: selector, in: view)
@@ -83,7 +83,7 @@ extension RevisionedSetController {
   /// Records a warning for the rejection, and also updates the status, because a normal plan never
   /// reaches its status stage while a step is being rejected.
   func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let owner = owner(at: key, in: view),
       let (_, revisions, pods) = claimRevisionsAndPods(by: owner, in: view)
@@ -91,7 +91,7 @@ extension RevisionedSetController {
     let event = rejectionEvent(of: rejection, for: owner)
     // A daemon pod has a new name in each attempt, so the rejection message differs too.
     let isNewEvent = event.isUnrecorded(in: view, ignoringMessage: kind == .daemonSet)
-    var steps = isNewEvent ? [Step([], event: event)] : []
+    var steps = isNewEvent ? [WriteStep([], event: event)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
     if let set = WorkloadSetSnapshot(owner, history: history, pods: pods.owned, now: context.now) {
       steps += statusSteps(planPodChanges(for: set, in: view, context: &context).status, of: owner)
@@ -112,10 +112,10 @@ extension RevisionedSetController {
     )
   }
 
-  private func statusSteps(_ status: JSONObject, of set: StoredObject) -> [Step] {
+  private func statusSteps(_ status: JSONObject, of set: StoredObject) -> [WriteStep] {
     var changed = AnyKind.Workload(set)
     changed.status = AnyKind.Status(status)
     changed.status.observedGeneration = set.meta.generation
-    return Step.statusUpdate(of: set, to: changed.json).map { [$0] } ?? []
+    return WriteStep.statusUpdate(of: set, to: changed.json).map { [$0] } ?? []
   }
 }

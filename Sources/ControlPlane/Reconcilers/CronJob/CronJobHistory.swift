@@ -39,7 +39,7 @@ struct CronJobHistory {
 
   /// Updates `active` and `lastSuccessfulTime`, and records an Event for each Job that is no longer
   /// active.
-  func statusSteps() -> [Step] {
+  func statusSteps() -> [WriteStep] {
     var updated = BatchV1.CronJob(cronJob)
     let stored = updated.status
     let successes = finishedJobs(.complete).map { BatchV1.Job($0).status.completionTime }
@@ -49,12 +49,12 @@ struct CronJobHistory {
     if cronJob.isEquivalent(to: updated.json) { return [] }
     let uids = Set(active.map(\.meta.uid))
     let events = stored.active.filter { !uids.contains($0.uid) }.map(event(forInactive:))
-    return [Step([.updateStatus(from: cronJob, to: updated.json)], event: events.first)]
-      + events.dropFirst().map { Step([], event: $0) }
+    return [WriteStep([.updateStatus(from: cronJob, to: updated.json)], event: events.first)]
+      + events.dropFirst().map { WriteStep([], event: $0) }
   }
 
   /// Deletes the oldest finished Jobs beyond the two history limits.
-  func cleanupSteps() -> [Step] {
+  func cleanupSteps() -> [WriteStep] {
     func jobsToPrune(_ result: JobCompletion.Result, beyond limit: Int64?) -> [StoredObject] {
       guard let limit = limit?.asCount else { return [] }
       let started = finishedJobs(result).filter { !$0.meta.isBeingDeleted }.map {
@@ -69,8 +69,8 @@ struct CronJobHistory {
     return jobs.prefix(PodControl.burst).map(deleteStep)
   }
 
-  func deleteStep(_ job: StoredObject) -> Step {
-    Step(
+  func deleteStep(_ job: StoredObject) -> WriteStep {
+    WriteStep(
       [.delete(job, DeleteOptions(propagation: .background))], guards: [.unchanged(cronJob)],
       event: .normal(cronJob, "SuccessfulDelete", "Deleted job \(job.meta.name)"))
   }

@@ -31,16 +31,16 @@ public struct CronJobReconciler: WorkloadController {
     let removals = history.cleanupSteps()
     guard removals.isEmpty else { return ReconcilePlan(removals, order: .independent) }
     var plan = Self.planScheduledJob(cronJob, history, in: view, context: context)
-    plan.steps = ReconcilePlan.recording(history.warnings, in: view).steps + plan.steps
+    plan.steps = ReconcilePlan.recordingEvents(history.warnings, in: view).steps + plan.steps
     return plan
   }
 
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let cronJob = owner(at: key, in: view) else { return .nothing }
     let message = "Error creating job: \(rejection.message)"
-    return .recording([.warning(cronJob, "FailedCreate", message)], in: view)
+    return .recordingEvents([.warning(cronJob, "FailedCreate", message)], in: view)
   }
 
   private static func planScheduledJob(
@@ -50,17 +50,17 @@ public struct CronJobReconciler: WorkloadController {
     if let step = resetFutureScheduleTimeStep(of: cronJob, now: context.now) {
       return ReconcilePlan([step])
     }
-    do throws(CronTimetable.InvalidSchedule) {
-      let timetable = try CronTimetable(of: cronJob, now: context.now)
+    do throws(CronJobStartTimes.InvalidSchedule) {
+      let timetable = try CronJobStartTimes(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
         let message = "the schedule specifies a date that never occurs, so no Job will start"
-        return .recording([.warning(cronJob, "InvalidSchedule", message)], in: view)
+        return .recordingEvents([.warning(cronJob, "InvalidSchedule", message)], in: view)
       }
       return ReconcilePlan(
         startJobSteps(timetable, history, in: view, context: context),
         requeueAfter: timetable.next.map(context.cappedDelay(until:)))
     } catch {
-      return .recording([.warning(cronJob, error.reason, error.message)], in: view)
+      return .recordingEvents([.warning(cronJob, error.reason, error.message)], in: view)
     }
   }
 
@@ -69,7 +69,8 @@ public struct CronJobReconciler: WorkloadController {
 
   /// Returns the step that resets the last schedule time, if a wrong clock has set it to the
   /// future.
-  private static func resetFutureScheduleTimeStep(of cronJob: StoredObject, now: WallTime) -> Step?
+  private static func resetFutureScheduleTimeStep(of cronJob: StoredObject, now: WallTime)
+    -> WriteStep?
   {
     var reset = BatchV1.CronJob(cronJob)
     guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
@@ -79,16 +80,16 @@ public struct CronJobReconciler: WorkloadController {
     let message =
       "the last schedule time \(last.rfc3339) is in the future, so it was reset to the current "
       + "time; check the clocks of the control plane hosts"
-    return Step(
+    return WriteStep(
       [.updateStatus(from: cronJob, to: reset.json)],
       event: .warning(cronJob, "FutureScheduleTime", message))
   }
 
   /// Returns the steps that start the due Job, if the concurrency policy allows it.
   private static func startJobSteps(
-    _ timetable: CronTimetable, _ history: CronJobHistory, in view: ClusterView,
+    _ timetable: CronJobStartTimes, _ history: CronJobHistory, in view: ClusterView,
     context: PlanContext
-  ) -> [Step] {
+  ) -> [WriteStep] {
     guard let due = timetable.due else { return [] }
     let cronJob = history.cronJob
     var started = BatchV1.CronJob(cronJob)
@@ -97,17 +98,17 @@ public struct CronJobReconciler: WorkloadController {
     // The Job may already exist: Job names have a resolution of one minute, and a schedule such as
     // `@every 20s` is due several times a minute.
     if history.jobs.contains(where: { $0.meta.name == name }) {
-      return [Step([.updateStatus(from: cronJob, to: started.json)])]
+      return [WriteStep([.updateStatus(from: cronJob, to: started.json)])]
     }
 
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     switch started.spec.concurrencyPolicy {
     case "Forbid" where !history.active.isEmpty:
       if context.plantedBug.is(.concurrentRun) { break }
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
       let event = PlannedEvent.normal(cronJob, "JobAlreadyActive", message)
-      return ReconcilePlan.recording([event], in: view).steps
+      return ReconcilePlan.recordingEvents([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.deleteStep)
       // Clear the list. Otherwise the deleted Jobs would be reported as missing.
@@ -117,13 +118,13 @@ public struct CronJobReconciler: WorkloadController {
     let job = makeJob(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
     let event = PlannedEvent.normal(cronJob, "SuccessfulCreate", "Created job \(name)")
     steps.append(
-      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: event))
+      WriteStep([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: event))
     if timetable.hasMissedMany {
       let warning = PlannedEvent.warning(
         cronJob, "TooManyMissedTimes",
         "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
           + "check clock skew")
-      steps.append(Step([], event: warning))
+      steps.append(WriteStep([], event: warning))
     }
     return steps
   }

@@ -23,7 +23,7 @@ public struct CRDReconciler: Reconciler {
       let definition = view.types[key.kind]?.definition.object
       return definition.flatMap { $0.meta.isBeingDeleted ? [.key($0.key)] : nil } ?? []
     }
-    guard old != nil, let group = APITypes.group(ofDefinition: key.name) else {
+    guard old != nil, let group = APIResourceRegistry.group(ofDefinition: key.name) else {
       return [.object(key)]
     }
     // The CRD may have released a name that another CRD is waiting for.
@@ -37,6 +37,6 @@ public struct CRDReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard case .key(.object(let key)) = key else { return .nothing }
-    return CRDLifecycle.planDefinition(key.name, in: view, at: context.now)
+    return CRDLifecycle.planReconcile(key.name, in: view, at: context.now)
   }
 }

@@ -22,7 +22,7 @@ public struct CustomAPIServiceReconciler: Reconciler {
   {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .apiService { return [.object(key)] }
-    guard let group = APITypes.group(ofDefinition: key.name) else { return [] }
+    guard let group = APIResourceRegistry.group(ofDefinition: key.name) else { return [] }
     let versions = view.types[definition: key.name]?.served.map(\.kind.version) ?? []
     let former = old == nil ? [] : view.objects(.apiService).compactMap(\.objectKey)
     return versions.map { .object(ObjectKey(.apiService, name: "\($0).\(group)")) }
@@ -32,7 +32,8 @@ public struct CustomAPIServiceReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
-    guard case .key(.object(let key)) = key, let group = APITypes.group(ofDefinition: key.name),
+    guard case .key(.object(let key)) = key,
+      let group = APIResourceRegistry.group(ofDefinition: key.name),
       !APIServiceReconciler.objects.contains(where: { $0.key == key })
     else { return .nothing }
     let version = String(key.name.prefix { $0 != "." })
@@ -41,9 +42,9 @@ public struct CustomAPIServiceReconciler: Reconciler {
     switch (view[key], serving) {
     case (nil, let serving?):
       let intent = WriteIntent.create(.apiService, Self.makeAPIService(version, of: group))
-      return .writing(intent, guards: [.unchanged(serving.definition.object)])
+      return .singleWrite(intent, guards: [.unchanged(serving.definition.object)])
     case (let old?, nil) where old.meta.labels[APIServiceReconciler.label] == "true":
-      return old.meta.isBeingDeleted ? .nothing : ReconcilePlan.writing(.delete(old))
+      return old.meta.isBeingDeleted ? .nothing : ReconcilePlan.singleWrite(.delete(old))
     case (nil, nil), (_?, _): return .nothing
     }
   }

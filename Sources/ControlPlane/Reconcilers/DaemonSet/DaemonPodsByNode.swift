@@ -12,7 +12,7 @@ struct DaemonPodsByNode {
 
   struct NodePods {
     let node: StoredObject
-    let eligibility: DaemonTemplate.NodeEligibility
+    let eligibility: DaemonPodTemplate.NodeEligibility
     /// The node's pods: bound pods first, then by age, oldest first.
     let pods: [WorkloadSetPod]
 
@@ -20,7 +20,7 @@ struct DaemonPodsByNode {
     var lastTerminalPod: WorkloadSetPod? { pods.last(where: \.isTerminal) }
   }
 
-  init(_ pods: [WorkloadSetPod], template: DaemonTemplate, in view: ClusterView) {
+  init(_ pods: [WorkloadSetPod], template: DaemonPodTemplate, in view: ClusterView) {
     // A deleted pod in a terminal phase only remains because of a finalizer, and must not block its
     // node.
     let present = pods.filter { !($0.isTerminal && $0.isTerminating) }

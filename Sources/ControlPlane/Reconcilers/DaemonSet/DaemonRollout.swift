@@ -10,12 +10,12 @@ import ReconcilerKit
 struct DaemonRollout {
   var strategy: Strategy
   private let set: WorkloadSetSnapshot
-  private let template: DaemonTemplate
+  private let template: DaemonPodTemplate
   private let podsByNode: DaemonPodsByNode
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private var random: PRNG
-  private var decision = WorkloadSetDecision()
+  private var decision = WorkloadSetPlan()
 
   enum Strategy {
     case onDelete
@@ -45,13 +45,13 @@ struct DaemonRollout {
   init(_ set: WorkloadSetSnapshot, in view: ClusterView, random: PRNG) {
     self.set = set
     self.random = random
-    template = DaemonTemplate(of: set.object)
+    template = DaemonPodTemplate(of: set.object)
     podsByNode = DaemonPodsByNode(set.pods, template: template, in: view)
     control = PodControl(of: set.object)
     strategy = Strategy(AppsV1.DaemonSet(set.object).spec.updateStrategy, nodes: podsByNode.desired)
   }
 
-  mutating func planPodChanges() -> WorkloadSetDecision {
+  mutating func planPodChanges() -> WorkloadSetPlan {
     decision.status = podsByNode.status(of: set.object)
     for (node, pod) in podsByNode.podsForMissingNodes {
       delete(pod, guardedBy: [.absent(.object(ObjectKey(.node, name: node)))])
@@ -141,18 +141,18 @@ struct DaemonRollout {
   /// The node's last terminal pod remains until the new pod exists, because the backoff is read
   /// from it.
   private mutating func createPod(on site: NodePods) {
-    let backoff = site.lastTerminalPod.map { DaemonBackoff(after: $0, now: set.now) }
+    let backoff = site.lastTerminalPod.map { DaemonPodFailureBackoff(after: $0, now: set.now) }
     if let wait = backoff?.wait, wait > .zero { return decision.requeueDelays.append(wait) }
     guard decision.steps.count < creationsMax else { return }
     let pod = template.makePod(
       named: ObjectNames.generateName("\(set.object.meta.name)-", &random), on: site.node.meta.name,
       revision: set.updateRevision, annotations: backoff?.annotations ?? [:])
     var step = control.createStep(pod)
-    step.guards += ([site.node] + site.active.map(\.object)).map(Guard.unchanged)
+    step.guards += ([site.node] + site.active.map(\.object)).map(StepPrecondition.unchanged)
     decision.steps.append(step)
   }
 
-  private mutating func delete(_ pod: WorkloadSetPod, guardedBy guards: [Guard] = []) {
+  private mutating func delete(_ pod: WorkloadSetPod, guardedBy guards: [StepPrecondition] = []) {
     guard !pod.isTerminating else { return }
     var step = control.deleteStep(pod.object)
     step.guards += guards

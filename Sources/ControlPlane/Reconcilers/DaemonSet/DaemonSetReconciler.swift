@@ -21,7 +21,7 @@ struct DaemonSetReconciler: RevisionedSetController {
       return []
     }
     return view.objects(kind).filter { set in
-      let template = DaemonTemplate(of: set)
+      let template = DaemonPodTemplate(of: set)
       return template.eligibility(of: old) != template.eligibility(of: new)
     }
   }
@@ -30,7 +30,7 @@ struct DaemonSetReconciler: RevisionedSetController {
 
   func planPodChanges(
     for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext
-  ) -> WorkloadSetDecision {
+  ) -> WorkloadSetPlan {
     var rollout = DaemonRollout(set, in: view, random: context.random.fork())
     if context.plantedBug.is(.daemonsReplacedAtOnce) {
       rollout.strategy = .replace(maxUnavailable: .max)
@@ -38,7 +38,7 @@ struct DaemonSetReconciler: RevisionedSetController {
     return rollout.planPodChanges()
   }
 
-  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
+  func rejectionEvent(of rejection: WriteRejection, for set: StoredObject) -> PlannedEvent {
     PodControl(of: set).rejectionEvent(rejection)
   }
 }

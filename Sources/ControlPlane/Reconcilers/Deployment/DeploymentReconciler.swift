@@ -19,7 +19,7 @@ public struct DeploymentReconciler: WorkloadController {
 
   /// A simulation whose `kinds` exclude ConfigMaps and Secrets does not watch them.
   public init(kinds: [Kind] = Kind.all) {
-    watches = [.pod] + ConfigurationPins.kinds.filter(kinds.contains)
+    watches = [.pod] + PinnedConfigCopies.kinds.filter(kinds.contains)
   }
 
   // MARK: - Watched changes
@@ -35,7 +35,7 @@ public struct DeploymentReconciler: WorkloadController {
     let watching = view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
     let readers = watching.filter { deployment in
       RolloutOptions(of: deployment).rollsOnChange
-        && ConfigurationPins.pinnableSources(of: AppsV1.Deployment(deployment).spec.template)
+        && PinnedConfigCopies.pinnableSources(of: AppsV1.Deployment(deployment).spec.template)
           .contains(.init(kind: key.kind, name: key.name))
     }
     return readers + [view.controller(of: object, kind)].compactMap(\.self)
@@ -82,12 +82,12 @@ public struct DeploymentReconciler: WorkloadController {
       .replicaSet, by: deployment, matching: spec.selector, in: view)
     if !claimed.steps.isEmpty { return ReconcilePlan(claimed.steps) }
     let current = makeRollout(claimed.owned)
-    return Self.planRolloutOptions(current, &context.random) ?? Self.planRollout(current)
+    return Self.planConfigPinsAndRevert(current, &context.random) ?? Self.planRollout(current)
   }
 
   /// Reports a rejected ReplicaSet or configuration copy in the Progressing condition.
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
       let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
@@ -95,11 +95,11 @@ public struct DeploymentReconciler: WorkloadController {
     let owned = view.controlledObjects(.replicaSet, by: deployment)
     let rollout = DeploymentRollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
-    if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
+    if case .forbidden(let kind, _, _) = rejection, PinnedConfigCopies.kinds.contains(kind) {
       // The rollout must wait for the configuration copy, but scaling can proceed.
       let steps = rollout.isScalingEvent ? rollout.scalingSteps() : []
       return Self.planWithStatusUpdate(
-        rollout, steps, .counts, condition: rollout.copyFailureCondition(rejection))
+        rollout, steps, .counts, condition: rollout.configCopyFailureCondition(rejection))
     }
     guard rollout.newSetIndex == nil, case .forbidden(.replicaSet, let name, _) = rejection,
       let condition = rollout.creationFailureCondition(of: name, rejection)
@@ -109,7 +109,7 @@ public struct DeploymentReconciler: WorkloadController {
 
   /// Plans the writes for the rollout options. They may change the template, so they precede the
   /// creation of its ReplicaSet.
-  private static func planRolloutOptions(_ rollout: DeploymentRollout, _ random: inout PRNG)
+  private static func planConfigPinsAndRevert(_ rollout: DeploymentRollout, _ random: inout PRNG)
     -> ReconcilePlan?
   {
     // A source that was written just before the Deployment belongs to the same revision.
@@ -120,14 +120,14 @@ public struct DeploymentReconciler: WorkloadController {
       return .waiting(for: written)
     }
     let step =
-      rollout.adoptCopyStep() ?? rollout.fallbackAnnotationStep() ?? rollout.revertStep()
-      ?? rollout.nextConfigurationStep(&random)
+      rollout.adoptOrphanedCopyStep() ?? rollout.fallbackAnnotationStep() ?? rollout.revertStep()
+      ?? rollout.nextConfigCopyStep(&random)
     return step.map { ReconcilePlan([$0]) }
   }
 
   private static func planRollout(_ rollout: DeploymentRollout) -> ReconcilePlan {
     if let set = rollout.newSet, !set.isBeingDeleted,
-      let step = rollout.syncNewSetStep(of: set) ?? rollout.syncRevisionStep(set)
+      let step = rollout.syncNewReplicaSetStep(of: set) ?? rollout.syncRevisionStep(set)
     {
       return ReconcilePlan([step])
     }
@@ -175,7 +175,8 @@ public struct DeploymentReconciler: WorkloadController {
   /// Appends the status update to the steps. It comes last, because the earlier steps require the
   /// Deployment to be unchanged.
   private static func planWithStatusUpdate(
-    _ rollout: DeploymentRollout, _ steps: [Step], _ scope: DeploymentRollout.StatusScope,
+    _ rollout: DeploymentRollout, _ steps: [WriteStep],
+    _ scope: DeploymentRollout.StatusUpdateScope,
     condition: Condition? = nil
   ) -> ReconcilePlan {
     rollout.makePlan(steps, rollout.statusUpdate(scope, condition: condition))
@@ -183,7 +184,9 @@ public struct DeploymentReconciler: WorkloadController {
 }
 
 extension DeploymentRollout {
-  fileprivate func makePlan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?))
+  fileprivate func makePlan(
+    _ steps: [WriteStep], _ report: (step: WriteStep?, lookAgain: Duration?)
+  )
     -> ReconcilePlan
   {
     var plan = ReconcilePlan(

@@ -24,9 +24,9 @@ extension DeploymentRollout {
   /// Whether the rollout introduces the latest copy of a source. A rollback pins an older copy, so
   /// it needs no canary.
   private var introducesNewConfiguration: Bool {
-    let running = oldSets.filter(\.isActive).map { ConfigurationPins(of: $0.template) }
+    let running = oldSets.filter(\.isActive).map { PinnedConfigCopies(of: $0.template) }
     let latest = latestPins
-    return ConfigurationPins(of: spec.template).copies.contains { source, copy in
+    return PinnedConfigCopies(of: spec.template).copies.contains { source, copy in
       latest.copies[source] == copy && running.contains { $0.copies[source] != copy }
     }
   }

@@ -10,37 +10,38 @@ import ReconcilerKit
 /// A pin is updated only when its source changes, not whenever the two differ, so that a rollback
 /// to older pins is not undone.
 extension DeploymentRollout {
-  private typealias Source = ConfigurationPins.SourceReference
+  private typealias Source = PinnedConfigCopies.SourceReference
 
   private var sources: [Source] {
-    spec.options.rollsOnChange ? ConfigurationPins.pinnableSources(of: spec.template) : []
+    spec.options.rollsOnChange ? PinnedConfigCopies.pinnableSources(of: spec.template) : []
   }
 
   /// Pins each source to the copy of its latest data.
-  var latestPins: ConfigurationPins {
-    var pins = ConfigurationPins()
+  var latestPins: PinnedConfigCopies {
+    var pins = PinnedConfigCopies()
     for copy in copies { pins.copies[copy.source] = copy.name }
     return pins
   }
 
   /// Returns the step that adopts a pinned copy, which an earlier Deployment orphaned together with
   /// its revision.
-  func adoptCopyStep() -> Step? {
+  func adoptOrphanedCopyStep() -> WriteStep? {
     for set in sets {
-      for (source, name) in ConfigurationPins(of: set.template).copies.sorted(by: { $0.1 < $1.1 }) {
+      for (source, name) in PinnedConfigCopies(of: set.template).copies.sorted(by: { $0.1 < $1.1 })
+      {
         guard let copy = view[ObjectKey(source.kind, namespace: key.namespace, name: name)],
-          copy.meta.controller == nil, ConfigurationCopy.isCopy(copy, of: source)
+          copy.meta.controller == nil, ImmutableConfigCopy.isCopy(copy, of: source)
         else { continue }
         let owned = copy.json.addingReference(owner: .controller(deployment, key))
-        return Step([.update(from: copy, to: owned)], guards: [.unchanged(deployment)])
+        return WriteStep([.update(from: copy, to: owned)], guards: [.unchanged(deployment)])
       }
     }
     return nil
   }
 
   /// Returns whether a template pins a deleted copy, so that its pods could not start.
-  func pinsDeletedCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
-    ConfigurationPins(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
+  func referencesDeletedCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
+    PinnedConfigCopies(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
   }
 
   private func isValidPin(_ pin: String?, for source: Source) -> Bool {
@@ -48,20 +49,20 @@ extension DeploymentRollout {
   }
 
   /// Returns the next write for copies and pins, or nil once the template can be rolled out.
-  func nextConfigurationStep(_ random: inout PRNG) -> Step? {
+  func nextConfigCopyStep(_ random: inout PRNG) -> WriteStep? {
     // Unused copies are deleted first, because a quota may not allow another copy.
     if let copy = unusedCopy {
-      return Step([.delete(copy.object)], guards: [.unchanged(deployment)])
+      return WriteStep([.delete(copy.object)], guards: [.unchanged(deployment)])
     }
     for source in sources {
-      if let step = sourceChangeStep(of: source, &random) { return step }
+      if let step = copyChangedSourceStep(of: source, &random) { return step }
     }
-    return repairPinsStep()
+    return syncPinnedCopiesStep()
   }
 
   /// Returns the step that copies a changed source. If a source is deleted, pods keep using its
   /// last copy.
-  private func sourceChangeStep(of source: Source, _ random: inout PRNG) -> Step? {
+  private func copyChangedSourceStep(of source: Source, _ random: inout PRNG) -> WriteStep? {
     let own = copies.filter { $0.source == source }
     guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
       own.last?.hasSameData(of: original) != true
@@ -72,30 +73,31 @@ extension DeploymentRollout {
     // If the data matches an earlier copy, that copy and its ReplicaSet are reused.
     if let existing = own.first(where: { $0.hasSameData(of: original) }) {
       var copy = AnyKind.Object(existing.object)
-      copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
+      copy.metadata.annotations[ImmutableConfigCopy.versionAnnotation] = String(version)
       (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
       // A name derived from the data would let readers of the Deployment brute-force a Secret.
       name = ObjectNames.generateName(source.name + "-", &random)
-      let json = ConfigurationCopy.makeCopyJSON(
+      let json = ImmutableConfigCopy.makeCopyJSON(
         of: original, named: name, version: version, owner: .controller(deployment, key))
       intent = .create(source.kind, json)
     }
-    var pins = ConfigurationPins(of: spec.template)
+    var pins = PinnedConfigCopies(of: spec.template)
     guard pins.copies.updateValue(name, forKey: source) != name else {
-      return Step([intent], guards: [.unchanged(original), .unchanged(deployment)])
+      return WriteStep([intent], guards: [.unchanged(original), .unchanged(deployment)])
     }
     let event = PlannedEvent.normal(
       deployment, "SourceChanged",
       "Rolling out pods that use \(name), an immutable copy of \(source)")
-    return Step([intent, updateIntent(pins)], guards: [.unchanged(original)], event: event)
+    return WriteStep(
+      [intent, pinnedCopiesUpdateIntent(pins)], guards: [.unchanged(original)], event: event)
   }
 
   /// Removes the pins of unused sources, and replaces those whose copy is missing. A source that
   /// has never existed is pinned to itself, so that a rollback can return to that state.
-  private func repairPinsStep() -> Step? {
-    let (current, latest) = (ConfigurationPins(of: spec.template), latestPins)
-    var pins = ConfigurationPins()
+  private func syncPinnedCopiesStep() -> WriteStep? {
+    let (current, latest) = (PinnedConfigCopies(of: spec.template), latestPins)
+    var pins = PinnedConfigCopies()
     var event: PlannedEvent?
     for source in sources {
       let pin = current.copies[source]
@@ -110,10 +112,10 @@ extension DeploymentRollout {
         "\(pin), the immutable copy of \(source) that the pod template uses, was deleted; "
           + "using the latest data instead")
     }
-    return pins == current ? nil : Step([updateIntent(pins)], event: event)
+    return pins == current ? nil : WriteStep([pinnedCopiesUpdateIntent(pins)], event: event)
   }
 
-  private func updateIntent(_ pins: ConfigurationPins) -> WriteIntent {
+  private func pinnedCopiesUpdateIntent(_ pins: PinnedConfigCopies) -> WriteIntent {
     var updated = AppsV1.Deployment(deployment)
     pins.write(into: &updated.spec.template)
     return .update(from: deployment, to: updated.json)
@@ -121,9 +123,9 @@ extension DeploymentRollout {
 
   /// A copy that can be deleted: no revision pins it, and it is not the latest copy of a pinned
   /// source.
-  private var unusedCopy: ConfigurationCopy? {
+  private var unusedCopy: ImmutableConfigCopy? {
     if copies.isEmpty { return nil }
-    let revisions = ([spec.template] + sets.map(\.template)).map(ConfigurationPins.init(of:))
+    let revisions = ([spec.template] + sets.map(\.template)).map(PinnedConfigCopies.init(of:))
     let latest = latestPins
     return copies.first { copy in
       let pinned = revisions.compactMap { $0.copies[copy.source] }

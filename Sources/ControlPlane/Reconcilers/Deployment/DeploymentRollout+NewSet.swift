@@ -5,13 +5,13 @@ import ReconcilerKit
 
 /// Creates and updates the ReplicaSet for the Deployment's current template.
 extension DeploymentRollout {
-  enum ReplicaSetCreation {
-    case create(Step, ObjectKey)
+  enum ReplicaSetCreationResult {
+    case create(WriteStep, ObjectKey)
     /// Another object has the name. Incrementing `status.collisionCount` produces a new name.
     case collision
   }
 
-  func planReplicaSetCreation(collisions: Int64) -> ReplicaSetCreation {
+  func planReplicaSetCreation(collisions: Int64) -> ReplicaSetCreationResult {
     let hash = TemplateHash.hashString(of: spec.template.value, collisions: collisions)
     // A name has 253 characters at most (RFC 1123 subdomain).
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
@@ -21,7 +21,7 @@ extension DeploymentRollout {
     let replicas =
       usesReplicaOverride ? 0 : min(newSetReplicasMax, maxAllowedReplicas(for: nil) ?? 0)
     let message = "Scaled up replica set \(setKey.name) from 0 to \(replicas)"
-    let step = Step(
+    let step = WriteStep(
       [.create(.replicaSet, makeReplicaSet(setKey, hash: hash, replicas: replicas))],
       guards: [.unchanged(deployment)],
       event: replicas > 0 ? .normal(deployment, "ScalingReplicaSet", message) : nil)
@@ -59,7 +59,7 @@ extension DeploymentRollout {
   /// Updates the newest set with the Deployment's annotations and the highest revision, so that
   /// reusing an old template is a rollback (deploymentutil.SetNewReplicaSetAnnotations). Returns
   /// nil if it is up to date.
-  func syncNewSetStep(of set: OwnedReplicaSet) -> Step? {
+  func syncNewReplicaSetStep(of set: OwnedReplicaSet) -> WriteStep? {
     let before = set.object.meta.annotations
     var changes = copiedAnnotations.filter { before[$0.name] != $0.value }
     if set.revision < nextRevision {
@@ -73,7 +73,8 @@ extension DeploymentRollout {
     var updated = AppsV1.ReplicaSet(set.object)
     updated.annotate(changes)
     updated.spec.minReadySeconds = spec.minReadySeconds
-    return Step([.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)])
+    return WriteStep(
+      [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)])
   }
 
   /// The earlier revisions of a ReplicaSet, limited to the last 2,000 bytes.
@@ -88,24 +89,24 @@ extension DeploymentRollout {
   }
 
   /// Copies the newest set's revision to the Deployment. Returns nil if it has that revision.
-  func syncRevisionStep(_ set: OwnedReplicaSet) -> Step? {
+  func syncRevisionStep(_ set: OwnedReplicaSet) -> WriteStep? {
     guard let revision = set.object.meta.annotations[DeploymentAnnotation.revision],
       deployment.meta.annotations[DeploymentAnnotation.revision] != revision
     else { return nil }
     var updated = AppsV1.Deployment(deployment)
     updated.metadata.annotations[DeploymentAnnotation.revision] = revision
-    return Step([.update(from: deployment, to: updated.json)])
+    return WriteStep([.update(from: deployment, to: updated.json)])
   }
 
   /// Deletes the old sets beyond the history limit, lowest revisions first. Sets with pods are
   /// retained.
-  func cleanupSteps() -> [Step] {
+  func cleanupSteps() -> [WriteStep] {
     guard let limit = spec.revisionHistoryLimit else { return [] }
     let old = oldSets.filter { !$0.isBeingDeleted }.sorted {
       $0.revision != $1.revision ? $0.revision < $1.revision : OwnedReplicaSet.isOlder($0, $1)
     }
     return old.prefix(max(0, old.count - Int(limit)))
       .filter { $0.status.replicas == 0 && $0.replicas == 0 && $0.isObserved }
-      .map { Step([.delete($0.object)], guards: [.unchanged(deployment)]) }
+      .map { WriteStep([.delete($0.object)], guards: [.unchanged(deployment)]) }
   }
 }

@@ -26,7 +26,7 @@ extension DeploymentRollout {
 
   /// Scales each set as the override specifies. Without an override, each set keeps its share of
   /// the replicas.
-  func replicaOverrideSteps() -> [Step] {
+  func replicaOverrideSteps() -> [WriteStep] {
     let replicaOverride = replicaOverride
     return sets.filter { !$0.isBeingDeleted }.compactMap { set in
       let size: Int64

@@ -13,16 +13,18 @@ extension DeploymentRollout {
   }
 
   /// Returns the next step that moves the fallback annotation, or nil if it is on the right set.
-  func fallbackAnnotationStep() -> Step? {
+  func fallbackAnnotationStep() -> WriteStep? {
     guard spec.options.revertsOnFailure else {
-      return fallbacks.first.map { Step([fallbackAnnotationIntent($0, false)]) }
+      return fallbacks.first.map { WriteStep([fallbackAnnotationIntent($0, false)]) }
     }
     guard let stableSet else { return nil }
     if let other = fallbacks.first(where: { $0.key != stableSet.key }) {
-      return Step([fallbackAnnotationIntent(other, false)], guards: [.unchanged(stableSet.object)])
+      return WriteStep(
+        [fallbackAnnotationIntent(other, false)], guards: [.unchanged(stableSet.object)])
     }
     return fallbacks.isEmpty
-      ? Step([fallbackAnnotationIntent(stableSet, true)], guards: [.unchanged(deployment)]) : nil
+      ? WriteStep([fallbackAnnotationIntent(stableSet, true)], guards: [.unchanged(deployment)])
+      : nil
   }
 
   /// The set that has all pods while no rollout is in progress. It may not be the newest, because
@@ -38,9 +40,9 @@ extension DeploymentRollout {
   /// Restores the fallback set's template, like `kubectl rollout undo`. Skipped if its copies are
   /// missing, because it would then use the latest configuration, which may be the cause of the
   /// failure.
-  func revertStep() -> Step? {
+  func revertStep() -> WriteStep? {
     guard spec.options.revertsOnFailure, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
-      set.key != newSet?.key, !set.isBeingDeleted, !pinsDeletedCopy(set.template),
+      set.key != newSet?.key, !set.isBeingDeleted, !referencesDeletedCopy(set.template),
       !set.template.isEmpty
     else { return nil }
     var updated = AppsV1.Deployment(deployment)
@@ -51,7 +53,7 @@ extension DeploymentRollout {
     let event = PlannedEvent.warning(
       deployment, "RolloutReverted",
       "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
-    return Step(
+    return WriteStep(
       [.update(from: deployment, to: updated.json), fallbackAnnotationIntent(set, false)],
       event: event)
   }

@@ -15,13 +15,13 @@ extension DeploymentRollout {
 
   /// Scales without advancing the rollout: the only active set, or all active sets proportionally
   /// (deployment controller, scale).
-  func scalingSteps() -> [Step] {
+  func scalingSteps() -> [WriteStep] {
     let active = sets.indices.filter { sets[$0].isActive }
     if active.count <= 1 {
       guard let index = active.first ?? newSetIndex ?? sets.indices.last else { return [] }
       return scaleReplicaSet(index, to: spec.replicas).map { [$0] } ?? []
     }
-    if let newSetIndex, isSaturated(sets[newSetIndex]) {
+    if let newSetIndex, isFullyScaledAndAvailable(sets[newSetIndex]) {
       return oldSets.filter(\.isActive).compactMap { scaleStep($0, to: 0) }
     }
     if let newSet, newSet.replicas == 1, canary != nil {
@@ -33,7 +33,7 @@ extension DeploymentRollout {
   }
 
   /// Scaling up is limited by the available capacity.
-  private func scaleReplicaSet(_ index: Int, to replicas: Int64) -> Step? {
+  private func scaleReplicaSet(_ index: Int, to replicas: Int64) -> WriteStep? {
     let set = sets[index]
     if set.isBeingDeleted { return nil }
     guard replicas > set.replicas else { return scaleStep(set, to: replicas) }
@@ -44,12 +44,12 @@ extension DeploymentRollout {
     return reachable > set.replicas ? scaleStep(set, to: reachable) : nil
   }
 
-  private func isSaturated(_ set: OwnedReplicaSet) -> Bool {
+  private func isFullyScaledAndAvailable(_ set: OwnedReplicaSet) -> Bool {
     set.desired == spec.replicas && set.replicas == spec.replicas
       && set.status.available == spec.replicas
   }
 
-  private func scaleProportionally(_ active: [Int], to targetTotal: Int64) -> [Step] {
+  private func scaleProportionally(_ active: [Int], to targetTotal: Int64) -> [WriteStep] {
     let total = active.reduce(0) { $0 + sets[$1].replicas }
     let toAdd = targetTotal - total
     // Largest first. Among equal sizes, the newest first when scaling up, and the oldest first when
@@ -67,7 +67,7 @@ extension DeploymentRollout {
       return sets[index].replicas + share
     }
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     var spare = toAdd > 0 ? maxAllowedReplicas(for: nil) ?? 0 : 0
     // Limit the size. With a surge far above 100%, a ReplicaSet would otherwise create pods that
     // the next step deletes.
@@ -104,9 +104,9 @@ extension DeploymentRollout {
 
   // MARK: - Rolling update
 
-  func rollingUpdateSteps() -> [Step] {
+  func rollingUpdateSteps() -> [WriteStep] {
     guard let newSetIndex, !sets[newSetIndex].isBeingDeleted else { return [] }
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     let set = sets[newSetIndex]
     if set.replicas > spec.replicas {
       if let step = scaleStep(set, to: spec.replicas) { steps.append(step) }
@@ -122,7 +122,7 @@ extension DeploymentRollout {
   ///
   /// Kubernetes uses the available counts in the sets' statuses, which include pods that are about
   /// to be deleted. Here only pods that are certain to remain are counted.
-  private func scaleDownOldSets(newSet new: OwnedReplicaSet) -> [Step] {
+  private func scaleDownOldSets(newSet new: OwnedReplicaSet) -> [WriteStep] {
     var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
@@ -132,7 +132,7 @@ extension DeploymentRollout {
     if hasCanary { old.sort { $0.revision > $1.revision } }
     let availableMin = hasCanary ? oldReplicasDuringCanary : spec.availableMin
     let newAvailable =
-      hasCanary ? 0 : podCountBounds(new).remainingAvailable(at: min(new.replicas, spec.replicas))
+      hasCanary ? 0 : podCountBounds(new).minAvailablePods(at: min(new.replicas, spec.replicas))
     let newUnavailable = new.replicas - min(newAvailable, new.replicas)
     let scaleDownMax = total - availableMin - newUnavailable
     guard scaleDownMax > 0 else { return [] }
@@ -145,7 +145,7 @@ extension DeploymentRollout {
       sizes.append(set.replicas - part)
     }
     var stillAvailable = zip(pods, sizes).reduce(newAvailable) {
-      $0 + $1.0.remainingAvailable(at: $1.1)
+      $0 + $1.0.minAvailablePods(at: $1.1)
     }
     for index in old.indices {
       let spare = stillAvailable - availableMin
@@ -153,7 +153,7 @@ extension DeploymentRollout {
       // Removing one pod reduces the available count by at most one.
       let size = max(0, sizes[index] - spare)
       stillAvailable -=
-        pods[index].remainingAvailable(at: sizes[index]) - pods[index].remainingAvailable(at: size)
+        pods[index].minAvailablePods(at: sizes[index]) - pods[index].minAvailablePods(at: size)
       sizes[index] = size
     }
     return zip(old, sizes).compactMap { set, size in
@@ -165,7 +165,7 @@ extension DeploymentRollout {
   private static let guardsMax = 40
 
   /// Returns guards that the set's unready pods are still unready, because the cache may be stale.
-  private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
+  private func unreadyPodGuards(of set: OwnedReplicaSet) -> [StepPrecondition] {
     let unready = view.controlledObjects(.pod, by: set.object).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
@@ -176,7 +176,7 @@ extension DeploymentRollout {
 
   /// Returns the next steps of the Recreate strategy: all old pods terminate before new ones are
   /// created.
-  func recreateSteps() -> [Step] {
+  func recreateSteps() -> [WriteStep] {
     let old = oldSets.filter { $0.isActive }
     guard old.isEmpty else { return old.compactMap { scaleStep($0, to: 0) } }
     guard !oldPodsRemain, let newSetIndex, !sets[newSetIndex].isBeingDeleted,

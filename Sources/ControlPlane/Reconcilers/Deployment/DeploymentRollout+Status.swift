@@ -92,7 +92,7 @@ extension DeploymentRollout {
 
   // MARK: - Status
 
-  enum StatusScope {
+  enum StatusUpdateScope {
     /// Only the replica counts and the Available condition, while no rollout is in progress.
     case counts
     /// The replica counts, the Available condition and the progress of the rollout.
@@ -104,9 +104,9 @@ extension DeploymentRollout {
   /// Returns the step that updates the status, if it is outdated, and the time until it expires.
   /// The revision of a new set is written in the same step, which saves a write.
   func statusUpdate(
-    _ scope: StatusScope, condition: Condition? = nil, collisions: Int64? = nil,
+    _ scope: StatusUpdateScope, condition: Condition? = nil, collisions: Int64? = nil,
     revision: Int64? = nil
-  ) -> (step: Step?, lookAgain: Duration?) {
+  ) -> (step: WriteStep?, lookAgain: Duration?) {
     let counts = counts
     var conditions = status.conditions
     if let condition { conditions.update(condition, at: now) }
@@ -191,14 +191,14 @@ extension DeploymentRollout {
     conditions.update(.init(type, failure.status, failure.reason, failure.message), at: now)
   }
 
-  func creationFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
+  func creationFailureCondition(of set: String, _ rejection: WriteRejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "False", "ReplicaSetCreateError",
       "Failed to create new replica set \"\(set)\": \(rejection.message)")
   }
 
-  func copyFailureCondition(_ rejection: Rejection) -> Condition {
+  func configCopyFailureCondition(_ rejection: WriteRejection) -> Condition {
     .init(
       Self.progressing, "False", "ConfigurationCopyError",
       "Failed to create an immutable copy of a ConfigMap or Secret: \(rejection.message)")

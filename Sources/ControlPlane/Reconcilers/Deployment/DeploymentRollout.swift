@@ -13,7 +13,7 @@ struct DeploymentRollout {
   let sets: [OwnedReplicaSet]
   /// The index of the set that has the Deployment's template. If there are several, the oldest.
   let newSetIndex: Int?
-  let copies: [ConfigurationCopy]
+  let copies: [ImmutableConfigCopy]
   let view: ClusterView
   let now: WallTime
 
@@ -28,7 +28,7 @@ struct DeploymentRollout {
     self.view = view
     self.now = now
     self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
-    copies = ConfigurationCopy.ownedCopies(of: deployment, in: view)
+    copies = ImmutableConfigCopy.ownedCopies(of: deployment, in: view)
     // A Deployment that was written directly to the store lacks the defaults that its ReplicaSet
     // has. Without the second search, every plan would create another ReplicaSet.
     newSetIndex =
@@ -114,7 +114,7 @@ struct DeploymentRollout {
 
     /// Returns how many available pods are certain to remain if the set is scaled to `replicas`. It
     /// deletes unready pods first, but may then delete available pods before merely ready ones.
-    func remainingAvailable(at replicas: Int64) -> Int64 {
+    func minAvailablePods(at replicas: Int64) -> Int64 {
       max(0, available - max(0, ready - replicas))
     }
   }
@@ -131,7 +131,9 @@ struct DeploymentRollout {
 
   /// Returns the step that scales a set and updates its size annotations, or nil if both are up to
   /// date.
-  func scaleStep(_ set: OwnedReplicaSet, to replicas: Int64, guards: [Guard] = []) -> Step? {
+  func scaleStep(_ set: OwnedReplicaSet, to replicas: Int64, guards: [StepPrecondition] = [])
+    -> WriteStep?
+  {
     let hasSize = set.replicas == replicas
     guard !hasSize || set.desired != spec.replicas || set.maxAtDesired != spec.podsMax else {
       return nil
@@ -141,7 +143,7 @@ struct DeploymentRollout {
     updated.annotate(sizeAnnotations)
     let direction = set.replicas < replicas ? "up" : "down"
     let message = "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
-    return Step(
+    return WriteStep(
       [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)] + guards,
       event: hasSize ? nil : PlannedEvent.normal(deployment, "ScalingReplicaSet", message))
   }

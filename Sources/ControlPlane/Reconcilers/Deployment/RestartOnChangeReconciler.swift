@@ -56,11 +56,11 @@ public struct RestartOnChangeReconciler: Reconciler {
 
     var updated = AppsV1.Deployment(deployment)
     updated.metadata.annotations[Self.digestsAnnotation] = digests
-    if changed.isEmpty { return .writing(.update(from: deployment, to: updated.json)) }
+    if changed.isEmpty { return .singleWrite(.update(from: deployment, to: updated.json)) }
     updated.spec.template.metadata.annotations[Self.digestsAnnotation] = digests
     let event = PlannedEvent.normal(
       deployment, "SourceChanged", "Restarting pods: \(changed.joined(separator: ", ")) changed")
-    return .writing(.update(from: deployment, to: updated.json), event: event)
+    return .singleWrite(.update(from: deployment, to: updated.json), event: event)
   }
 
   /// Returns the watched sources. Empty unless restarts are enabled and rollout-on-change is not.

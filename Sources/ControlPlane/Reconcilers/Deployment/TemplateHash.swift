@@ -61,7 +61,7 @@ enum TemplateHash {
     guard let type = Schema.kubernetes.type(of: .replicaSet) else { return template.value }
     let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inSerializedForm(
       of: .replicaSet)
-    return AppsV1.ReplicaSet(type.withPlainQuantities(set)).spec.template.value
+    return AppsV1.ReplicaSet(type.withQuantitiesInNanoUnits(set)).spec.template.value
   }
 
   /// Returns the template with sorted fields, and without its hash label, nulls, empty labels and

@@ -42,13 +42,13 @@ public struct ResourceClaimReconciler: Reconciler {
     }
     switch key.kind {
     case .pod: return Self.planMissingClaim(for: object, in: view, &context.random)
-    case .resourceClaim: return Self.planRelease(ResourceClaim(object), in: view)
+    case .resourceClaim: return Self.planClaimRelease(ResourceClaim(object), in: view)
     default: return .nothing
     }
   }
 
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard case .key(let key) = key, let pod = view[key], pod.pod != nil else { return .nothing }
     return Self.planFailureEvent(of: pod, rejection.message, in: view)
@@ -57,7 +57,7 @@ public struct ResourceClaimReconciler: Reconciler {
   private static func planFailureEvent(
     of pod: StoredObject, _ message: String, in view: ClusterView
   ) -> ReconcilePlan {
-    .recording([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
+    .recordingEvents([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
   }
 
   // MARK: - Pods
@@ -76,7 +76,7 @@ public struct ResourceClaimReconciler: Reconciler {
         guard !info.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
           claim.unusableReason(to: pod, as: entry) == nil
         else { continue }
-        return .writing(claim.reserveIntent(for: pod), guards: [.exists(pod)])
+        return .singleWrite(claim.reserveIntent(for: pod), guards: [.exists(pod)])
       }
       guard let name = entry.template, key.map({ view.isUnreadable(.object($0)) }) != true else {
         continue
@@ -95,7 +95,7 @@ public struct ResourceClaimReconciler: Reconciler {
   /// duplicate.
   private static func createStep(
     of name: String, from template: StoredObject, for entry: PodResourceClaim, of pod: StoredObject
-  ) -> Step {
+  ) -> WriteStep {
     let template = ResourceV1.ResourceClaimTemplate(template).spec
     var claim = ResourceV1.ResourceClaim { $0.spec = template.spec }
     claim.metadata = MetaV1.ObjectMeta {
@@ -108,12 +108,16 @@ public struct ResourceClaimReconciler: Reconciler {
     updated.status.resourceClaimStatuses.removeAll { $0.name == entry.name }
     updated.status.resourceClaimStatuses.append(
       .init { ($0.name, $0.resourceClaimName) = (entry.name, name) })
-    return Step([.create(.resourceClaim, claim.json), .updateStatus(from: pod, to: updated.json)])
+    return WriteStep([
+      .create(.resourceClaim, claim.json), .updateStatus(from: pod, to: updated.json),
+    ])
   }
 
   // MARK: - Claims
 
-  private static func planRelease(_ claim: ResourceClaim, in view: ClusterView) -> ReconcilePlan {
+  private static func planClaimRelease(_ claim: ResourceClaim, in view: ClusterView)
+    -> ReconcilePlan
+  {
     let (object, meta) = (claim.object, claim.object.meta)
     let consumers = claim.consumers
     for consumer in consumers where consumer.apiGroup.isEmpty && consumer.resource == "pods" {
@@ -121,24 +125,25 @@ public struct ResourceClaimReconciler: Reconciler {
         !view.isUnreadable(.object(key)),
         view[key].map({ $0.meta.uid != consumer.uid || willNeverRunAgain($0) }) ?? true
       else { continue }
-      return .writing(
+      return .singleWrite(
         claim.releaseIntent(by: consumer.uid), guards: [.unchangedOrAbsent(key, in: view)])
     }
     guard consumers.isEmpty else { return .nothing }
     if claim.isProtected {
       if claim.allocation != nil {
-        return meta.isBeingDeleted ? ReconcilePlan.writing(claim.releaseIntent(by: "")) : .nothing
+        return meta.isBeingDeleted
+          ? ReconcilePlan.singleWrite(claim.releaseIntent(by: "")) : .nothing
       }
       // The scheduler adds the finalizer before it allocates devices, so keep it while a pod may
       // still need the claim.
       let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
       guard meta.isBeingDeleted || users.allSatisfy(willNeverRunAgain) else { return .nothing }
-      return .writing(.removingFinalizer(object, named: ResourceClaim.finalizer))
+      return .singleWrite(.removingFinalizer(object, named: ResourceClaim.finalizer))
     }
     guard !meta.isBeingDeleted, let owner = meta.controller.flatMap({ view.object(uid: $0.uid) }),
       owner.pod != nil, willNeverRunAgain(owner)
     else { return .nothing }
-    return .writing(.delete(object))
+    return .singleWrite(.delete(object))
   }
 
   private static func willNeverRunAgain(_ pod: StoredObject) -> Bool {

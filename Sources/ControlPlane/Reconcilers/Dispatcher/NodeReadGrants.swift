@@ -33,9 +33,9 @@ struct NodeReadGrants {
   }
 
   /// Reconciles the grant for one source with the node's desired pods.
-  func planGrant(_ source: ObjectKey) -> ReconcilePlan {
+  func planGrantSync(_ source: ObjectKey) -> ReconcilePlan {
     let existing = view[grantKey(source)]
-    if Self.isPublic(source), existing != nil, view[ObjectKey(.node, name: node)] != nil,
+    if Self.isRootCAConfigMap(source), existing != nil, view[ObjectKey(.node, name: node)] != nil,
       view[ObjectKey(.namespace, name: source.namespace)] != nil
     {
       return .nothing
@@ -50,10 +50,11 @@ struct NodeReadGrants {
       })
     // A grant that an administrator created lists no pods, so it counts as up to date and is
     // preserved.
-    let isUpToDate = Self.isPublic(source) ? pods.isEmpty == (existing == nil) : pods == before
+    let isUpToDate =
+      Self.isRootCAConfigMap(source) ? pods.isEmpty == (existing == nil) : pods == before
     if isUpToDate { return .nothing }
-    if pods.isEmpty, let existing { return .writing(.remove(existing)) }
-    return .writing(grantIntent(source, to: pods))
+    if pods.isEmpty, let existing { return .singleWrite(.remove(existing)) }
+    return .singleWrite(grantIntent(source, to: pods))
   }
 
   /// A pod with too many sources gets no grants. Its node rejects it and reports the limit.
@@ -63,7 +64,7 @@ struct NodeReadGrants {
     return keys.count <= PodConfigSources.countMax ? keys : []
   }
 
-  private static func isPublic(_ source: ObjectKey) -> Bool {
+  private static func isRootCAConfigMap(_ source: ObjectKey) -> Bool {
     source.kind == .configMap && source.name == PodConfigSources.rootCertificates
   }
 
@@ -76,11 +77,12 @@ struct NodeReadGrants {
   }
 
   private func isGranted(_ source: ObjectKey, to uid: String) -> Bool {
-    Self.isPublic(source) ? view[grantKey(source)] != nil : grantedPodUIDs(by: source).contains(uid)
+    Self.isRootCAConfigMap(source)
+      ? view[grantKey(source)] != nil : grantedPodUIDs(by: source).contains(uid)
   }
 
   private func grantIntent(_ source: ObjectKey, to pods: Set<String>) -> WriteIntent {
-    if Self.isPublic(source) { return .putMarker(grantKey(source)) }
+    if Self.isRootCAConfigMap(source) { return .putMarker(grantKey(source)) }
     var value = JSONObject()
     value["pods"] = .strings(pods.sorted())
     return .put(grantKey(source), value, from: view[grantKey(source)])

@@ -2,7 +2,7 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Sends pods to their nodes. For every bound pod, it writes a `DesiredPod` to
+/// Sends pods to their nodes. For every bound pod, it writes a `DesiredPodRecordBuilder` to
 /// `/nodes/<node>/desired/pods/<uid>`, and lets the node read the pod's ConfigMaps and Secrets
 /// (`NodeReadGrants`).
 ///
@@ -43,8 +43,8 @@ public struct PodDispatcher: Reconciler {
         [object.key] + NodeReadGrants(node: node, view: view).grantKeys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
     case .actualNode(let node):
-      guard let old, let new, DesiredPod.expandsServiceLinks(old),
-        !DesiredPod.expandsServiceLinks(new)
+      guard let old, let new, DesiredPodRecordBuilder.agentExpandsServiceLinks(old),
+        !DesiredPodRecordBuilder.agentExpandsServiceLinks(new)
       else { break }
       keys = view.pods(onNode: node).compactMap(Self.desiredPodKey)
     default: break
@@ -73,7 +73,7 @@ public struct PodDispatcher: Reconciler {
     case .csiDriver:
       view.objects(.pod).filter { pod in
         desiredPodKey(of: pod).flatMap { view[$0] }.map {
-          DesiredPod.csiDriverNames(of: $0.json).contains(key.name)
+          DesiredPodRecordBuilder.csiDriverNames(of: $0.json).contains(key.name)
         } == true
       }
     case .runtimeClass:
@@ -99,7 +99,7 @@ public struct PodDispatcher: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     if case .key(.grant(let node, let bytes)) = key, case .object(let source)? = StoreKey(bytes) {
-      return NodeReadGrants(node: node, view: view).planGrant(source)
+      return NodeReadGrants(node: node, view: view).planGrantSync(source)
     }
     guard case .key(let desiredKey) = key, case .desiredPod(let node, let uid) = desiredKey else {
       return .nothing
@@ -114,13 +114,14 @@ public struct PodDispatcher: Reconciler {
       }
       // An unreadable desired pod appears as an empty one, and is written again.
       let previous = existing?.json.isEmpty == false ? existing?.json : nil
-      let desired = DesiredPod(pod, on: node, previous: previous, in: view)
+      let desired = DesiredPodRecordBuilder(pod, on: node, previous: previous, in: view)
       // A value that an earlier version encoded differently is not rewritten.
       if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
       let grants = NodeReadGrants(node: node, view: view).missingGrantIntents(
         for: desired.value, uid: uid)
       return ReconcilePlan([
-        Step(grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.guards)
+        WriteStep(
+          grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.guards)
       ]
       )
     }
@@ -132,12 +133,14 @@ public struct PodDispatcher: Reconciler {
         return .waiting(for: existing.modRevision)
       }
     }
-    return .writing(.remove(existing), guards: Self.podAbsenceGuards(of: existing, in: view))
+    return .singleWrite(.remove(existing), guards: Self.podAbsenceGuards(of: existing, in: view))
   }
 
   /// Returns guards that the pod is still deleted, or replaced by another with the same name,
   /// because the cache may be stale.
-  private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
+  private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView)
+    -> [StepPrecondition]
+  {
     let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }
     return [

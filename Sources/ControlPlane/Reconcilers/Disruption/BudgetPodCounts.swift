@@ -22,18 +22,18 @@ struct BudgetPodCounts {
   {
     // A value that is neither a number nor a percentage protects every pod.
     if let maxUnavailable = spec.maxUnavailable {
-      try sumControllerScales(of: pods, in: view)
+      try sumExpectedReplicas(of: pods, in: view)
       desired = max(
         0, expected - max(0, maxUnavailable.resolvedValue(of: expected, rounding: .up) ?? 0))
     } else if case .int(let minAvailable) = spec.minAvailable, minAvailable >= 0 {
       (expected, desired) = (Int64(pods.count), Int64(minAvailable))
     } else if let minAvailable = spec.minAvailable {
-      try sumControllerScales(of: pods, in: view)
+      try sumExpectedReplicas(of: pods, in: view)
       desired = max(0, minAvailable.resolvedValue(of: expected, rounding: .up) ?? expected)
     }
   }
 
-  private mutating func sumControllerScales(of pods: [StoredObject], in view: ClusterView)
+  private mutating func sumExpectedReplicas(of pods: [StoredObject], in view: ClusterView)
     throws(UnknownScaleError)
   {
     var counted: Set<StoreKey> = []

@@ -92,7 +92,7 @@ public struct DisruptionReconciler: Reconciler {
     }
     let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
     return ReconcilePlan(
-      isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
+      isChanged ? [WriteStep([budget.update], event: event)] : [], requeueAfter: timeout)
   }
 
   /// Removes the entries of `disruptedPods` whose deletion has happened or timed out. Returns the

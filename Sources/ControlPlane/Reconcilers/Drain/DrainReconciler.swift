@@ -45,7 +45,9 @@ public struct DrainReconciler: Reconciler {
       return Self.drainKeys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
       // Drain keys sort before all record keys.
-      let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
+      let drains = view.objects(in: .network).prefix {
+        $0.key.bytes.hasPrefix(EndpointDrainKey.prefix)
+      }
       return drains.map { .key($0.key) }
     default: return []
     }
@@ -67,9 +69,9 @@ public struct DrainReconciler: Reconciler {
     guard let pod = view.object(uid: uid), let node = pod.pod?.node,
       let desired = view[.desiredPod(node: node, uid: uid)],
       let released = Self.desiredPodAfterDrain(desired, of: pod)
-    else { return cleanup.isEmpty ? .nothing : ReconcilePlan([Step(cleanup)]) }
-    let release = ReconcilePlan([Step([.put(desired.key, released, from: desired)] + cleanup)])
-    let drain = PodDrain(pod: pod, view: view)
+    else { return cleanup.isEmpty ? .nothing : ReconcilePlan([WriteStep(cleanup)]) }
+    let release = ReconcilePlan([WriteStep([.put(desired.key, released, from: desired)] + cleanup)])
+    let drain = PodTrafficDrainState(pod: pod, view: view)
     if let request = view[drainKey] {
       return drain.isAppliedByAllProxies(request.modRevision) ? release : .nothing
     }
@@ -79,7 +81,7 @@ public struct DrainReconciler: Reconciler {
       guard drain.awaitsAcknowledgements else { return .nothing }
     }
     guard drain.isRecorded else { return .nothing }
-    return .writing(.put(drainKey, JSONObject(), from: nil), guards: [.unchanged(desired)])
+    return .singleWrite(.put(drainKey, JSONObject(), from: nil), guards: [.unchanged(desired)])
   }
 
   /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for
@@ -87,13 +89,14 @@ public struct DrainReconciler: Reconciler {
   private static func desiredPodAfterDrain(_ desired: StoredObject, of pod: StoredObject)
     -> JSONObject?
   {
-    var released = desired.json.without(PodDrain.delayField)
-    if pod.isBeingTerminatedByNode, desired.json[PodDrain.drainedField] == nil {
-      released[PodDrain.drainedField] = true
+    var released = desired.json.without(PodTrafficDrainState.delayField)
+    if pod.isBeingTerminatedByNode, desired.json[PodTrafficDrainState.drainedField] == nil {
+      released[PodTrafficDrainState.drainedField] = true
       return released
     }
     // A pod with a fixed delay does not wait for acknowledgements.
-    let isWaiting = desired.json[PodDrain.delayField]?.int64 == PodDrain.secondsMax
+    let isWaiting =
+      desired.json[PodTrafficDrainState.delayField]?.int64 == PodTrafficDrainState.secondsMax
     return pod.meta.isBeingDeleted && isWaiting ? released : nil
   }
 }

@@ -37,18 +37,18 @@ struct EndpointSlicePacker {
   }
 
   /// Returns independent steps, each of which writes one slice.
-  func sliceWriteSteps(random: inout PRNG) -> [Step] {
+  func sliceWriteSteps(random: inout PRNG) -> [WriteStep] {
     let groups = Dictionary(grouping: slices, by: Self.ports)
     var sets = Set(desired.keys).union(groups.keys).sorted()
     // A Service always has at least one slice, even an empty one, so that clients that watch slices
     // see it.
     if sets.isEmpty { sets = [EndpointPorts([])] }
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     var emptied: [StoredObject] = []
     var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
     var needsPlaceholder = desired.isEmpty
     for ports in sets {
-      var updates = self.makeUpdates(groups[ports] ?? [], desired[ports] ?? [])
+      var updates = self.makeSliceUpdates(groups[ports] ?? [], desired[ports] ?? [])
       let added = addMissingEndpoints(&updates, with: desired[ports] ?? [])
       for update in updates {
         let isPlaceholder = needsPlaceholder && update.endpoints.isEmpty
@@ -68,7 +68,7 @@ struct EndpointSlicePacker {
       let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
     }
-    return steps + emptied.map { Step([.delete($0)]) }
+    return steps + emptied.map { WriteStep([.delete($0)]) }
   }
 
   private static func ports(of slice: StoredObject) -> EndpointPorts {
@@ -82,7 +82,7 @@ struct EndpointSlicePacker {
   }
 
   /// Returns each slice with only its still desired endpoints, in their updated form.
-  private func makeUpdates(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceUpdate] {
+  private func makeSliceUpdates(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceUpdate] {
     var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
       let current = DiscoveryV1.EndpointSlice(slice).endpoints
@@ -124,33 +124,34 @@ struct EndpointSlicePacker {
 
   // MARK: - Writes
 
-  private func updateStep(_ update: SliceUpdate) -> Step? {
+  private func updateStep(_ update: SliceUpdate) -> WriteStep? {
     var slice = DiscoveryV1.EndpointSlice(update.old)
     if update.isChanged { slice.endpoints = update.endpoints }
     let json = addingMetadata(slice)
     guard !update.old.isEquivalent(to: json) else { return nil }
-    return Step([.update(from: update.old, to: json)], guards: [.exists(owner.object)])
+    return WriteStep([.update(from: update.old, to: json)], guards: [.exists(owner.object)])
   }
 
   private func replaceEndpointsStep(
     _ slice: StoredObject, with endpoints: [Endpoint], _ ports: EndpointPorts
-  ) -> Step {
+  ) -> WriteStep {
     var updated = DiscoveryV1.EndpointSlice(slice)
     (updated.endpoints, updated.ports) = (endpoints, ports.ports.map(\.view))
-    return Step(
+    return WriteStep(
       [.update(from: slice, to: addingMetadata(updated))], guards: [.exists(owner.object)])
   }
 
   private func createStep(
     _ endpoints: [Endpoint], _ ports: EndpointPorts, _ random: inout PRNG
-  ) -> Step {
+  ) -> WriteStep {
     let base = "\(owner.key.name)-"
     var slice = DiscoveryV1.EndpointSlice.empty
     slice.metadata.name = ObjectNames.generateName(base, &random)
     slice.metadata.generateName = base
     slice.metadata.namespace = owner.key.namespace
     (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))
-    return Step([.create(.endpointSlice, addingMetadata(slice))], guards: [.exists(owner.object)])
+    return WriteStep(
+      [.create(.endpointSlice, addingMetadata(slice))], guards: [.exists(owner.object)])
   }
 
   private func addingMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {

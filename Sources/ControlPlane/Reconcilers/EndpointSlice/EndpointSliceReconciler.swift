@@ -64,12 +64,12 @@ public struct EndpointSliceReconciler: Reconciler {
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
-      return ReconcilePlan(own.map { Step([.delete($0)]) })
+      return ReconcilePlan(own.map { WriteStep([.delete($0)]) })
     }
     let owner = EndpointSlicePacker.SliceOwner(
       object: service, key: pods.key, labels: pods.endpointLabels([]), manager: Self.manager,
       groups: pods.trafficGroupsByPodUID(in: view))
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     for family in pods.families {
       let packer = EndpointSlicePacker(
         owner: owner, family: family,
@@ -78,7 +78,7 @@ public struct EndpointSliceReconciler: Reconciler {
       steps += packer.sliceWriteSteps(random: &context.random)
     }
     for slice in own where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
-      steps.append(Step([.delete(slice)]))
+      steps.append(WriteStep([.delete(slice)]))
     }
     return ReconcilePlan(steps)
   }

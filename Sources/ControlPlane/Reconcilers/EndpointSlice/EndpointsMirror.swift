@@ -44,12 +44,12 @@ public struct EndpointsMirror: Reconciler {
     let copies = view.dependents(of: endpoints.meta.uid).filter {
       Self.isMirroredSlice($0) && $0.meta.namespace == key.namespace
     }
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     for family in ["IPv4", "IPv6"] {
       let slices = copies.filter { DiscoveryV1.EndpointSlice($0).addressType == family }
       let desiredEndpoints = isMirrored ? Self.desiredEndpoints(from: endpoints, family) : [:]
       guard !desiredEndpoints.isEmpty else {
-        steps += slices.map { Step([.delete($0)]) }
+        steps += slices.map { WriteStep([.delete($0)]) }
         continue
       }
       let labels = CoreV1.Endpoints(endpoints).metadata.labels

@@ -47,7 +47,7 @@ public struct EndpointsReconciler: Reconciler {
       // The registry deletes Endpoints with their Service, but an older release did not. Endpoints
       // that a user created may be waiting for their Service.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
-      return .writing(.delete(old), guards: [.absent(.object(serviceKey))])
+      return .singleWrite(.delete(old), guards: [.absent(.object(serviceKey))])
     }
     guard let pods = ServicePods(service), !service.meta.isBeingDeleted else { return .nothing }
     let (subsets, isTruncated) = Self.makeSubsets(pods, in: view)
@@ -60,7 +60,7 @@ public struct EndpointsReconciler: Reconciler {
     let json = endpoints.json
     if let old, old.isEquivalent(to: json) { return .nothing }
     let intent = old.map { WriteIntent.update(from: $0, to: json) } ?? .create(.endpoints, json)
-    return .writing(intent, guards: [.exists(service)])
+    return .singleWrite(intent, guards: [.exists(service)])
   }
 
   private struct AddressesByReadiness {

@@ -82,7 +82,7 @@ public struct ChangeForecast: Sendable {
         copy.runUntilIdle()
       }
     }
-    let check = PodStartCheck(isValidImage: settings.isValidImage)
+    let check = PodStartFailurePredictor(isValidImage: settings.isValidImage)
     simulateUntilStable(&copy, from: view, check)
     workloads = WorkloadForecast.makeForecasts(from: view, to: copy.view, check: check)
     findPodProblems(in: copy, from: view, check)
@@ -95,7 +95,7 @@ public struct ChangeForecast: Sendable {
     if copy.isOverLimit {
       problems.append(PredictedProblem(nil, "the plan is incomplete, because too many pods change"))
     }
-    unknowns = unpredictedFactors(in: copy)
+    unknowns = forecastLimitations(in: copy)
   }
 
   /// The effects of the changes, as `-o json` prints them.
@@ -114,7 +114,7 @@ public struct ChangeForecast: Sendable {
   }
 
   private mutating func findPodProblems(
-    in copy: InMemoryCluster, from initial: ClusterView, _ check: PodStartCheck
+    in copy: InMemoryCluster, from initial: ClusterView, _ check: PodStartFailurePredictor
   ) {
     var found: [PredictedProblem] = []
     for case (.key(let key), let rejection) in copy.rejections.map({ ($0.key.key, $0.value) }) {
@@ -148,7 +148,7 @@ public struct ChangeForecast: Sendable {
   private mutating func simulateWrite(
     _ object: JSONObject?, at key: ObjectKey, to copy: inout InMemoryCluster, initial: ClusterView
   ) {
-    do throws(Rejection) {
+    do throws(WriteRejection) {
       guard object != nil || initial[key] != nil else { throw .notFound(key.kind, name: key.name) }
       if !Self.webhookKinds.contains(key.kind) { try copy.write(object, at: key) }
       changes.append(PredictedObjectChange(key: key, old: initial[key]?.json, new: object))
@@ -184,7 +184,7 @@ public struct ChangeForecast: Sendable {
 
   /// Alternates between the control plane and the nodes, until no more pods change.
   private mutating func simulateUntilStable(
-    _ copy: inout InMemoryCluster, from initial: ClusterView, _ check: PodStartCheck
+    _ copy: inout InMemoryCluster, from initial: ClusterView, _ check: PodStartFailurePredictor
   ) {
     var nodes = SimulatedNodeAgents(initial: initial, check: check)
     var interrupted: Set<ObjectKey> = []
@@ -205,7 +205,7 @@ public struct ChangeForecast: Sendable {
         interrupted.insert(service)
       }
       let revision = copy.revision
-      nodes.simulateResponses(on: written, in: &copy)
+      nodes.simulateAgentWrites(on: written, in: &copy)
       if copy.revision > revision { limit = copy.now.adding(seconds: idleSeconds) }
       guard !written.isEmpty || copy.fireTimers(by: limit) else { break }
     }
@@ -219,7 +219,7 @@ public struct ChangeForecast: Sendable {
     }
   }
 
-  private func unpredictedFactors(in copy: InMemoryCluster) -> [String: ObjectKey?] {
+  private func forecastLimitations(in copy: InMemoryCluster) -> [String: ObjectKey?] {
     var unknowns: [String: ObjectKey?] = [:]
     guard !changes.isEmpty else { return unknowns }
     func addUnpredictedFactor(_ text: String, about key: ObjectKey? = nil) {
@@ -245,11 +245,11 @@ public struct ChangeForecast: Sendable {
         "the outside scheduler or volume provisioner that \(workload.key.reference) waits for",
         about: workload.key)
     }
-    for text in changes.compactMap(Self.unpredictedFactor(about:)) { addUnpredictedFactor(text) }
+    for text in changes.compactMap(Self.forecastLimitation(about:)) { addUnpredictedFactor(text) }
     return unknowns
   }
 
-  private static func unpredictedFactor(about change: PredictedObjectChange) -> String? {
+  private static func forecastLimitation(about change: PredictedObjectChange) -> String? {
     let (name, meta) = (change.key.reference, ObjectMeta(of: change.new ?? JSONObject()))
     if change.key.kind.isCustom { return "what an operator does with \(name)" }
     if change.new == nil, ![.networkPolicy, .ingress].contains(change.key.kind) { return nil }

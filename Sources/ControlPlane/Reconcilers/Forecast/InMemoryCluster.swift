@@ -21,14 +21,14 @@ struct InMemoryCluster {
   /// The keys that were written since the caller last cleared this set.
   var writtenKeys: Set<StoreKey> = []
   /// The rejection of each key whose last plan had one.
-  private(set) var rejections: [WorkItem: Rejection] = [:]
+  private(set) var rejections: [WorkItem: WriteRejection] = [:]
   /// The webhooks and policies that only an API server can evaluate.
   var skippedAdmission: Set<String> = []
   /// Called after each transaction, with its revision and the reconciler that made it, if any.
   var onCommit: ((ObjectTransaction, Int64, String?) -> Void)?
   let registry: ObjectRegistry
   private let reconcilers: [(reconciler: any Reconciler, collections: Set<KeyCollection>)]
-  private var indexes: [(any ViewIndex)?]
+  private var indexes: [(any ClusterViewIndex)?]
   private var queue = Deque<WorkItem>()
   private var queued: Set<WorkItem> = []
   private var rejected: [WorkItem] = []
@@ -53,7 +53,7 @@ struct InMemoryCluster {
   ) {
     (self.view, self.revision, self.registry) = (view, revision, registry)
     (now, random, lastRevision) = (context.now, context.random, revision + writesMax)
-    let controllers = ReconcilerTable.controllerManagerReconcilers().filter {
+    let controllers = BuiltInReconcilers.controllerManagerReconcilers().filter {
       Self.reconcilerNames.contains($0.name)
     }
     reconcilers = (controllers + [Scheduler(scheduling)]).map { ($0, Set($0.collections)) }
@@ -103,7 +103,7 @@ struct InMemoryCluster {
   }
 
   /// Creates or replaces an object as an API client does. Nil deletes it.
-  mutating func write(_ object: JSONObject?, at key: ObjectKey) throws(Rejection) {
+  mutating func write(_ object: JSONObject?, at key: ObjectKey) throws(WriteRejection) {
     let intent: WriteIntent
     switch (view[key], object) {
     case (nil, nil): return
@@ -112,7 +112,7 @@ struct InMemoryCluster {
     case (let old?, nil): intent = .delete(old, DeleteOptions(propagation: .background))
     }
     var context = makePlanContext()
-    commit(try transaction(for: Step([intent]), by: registry, &context))
+    commit(try transaction(for: WriteStep([intent]), by: registry, &context))
   }
 
   /// Reconciles keys until the queue is empty. Rejected keys are retried first.
@@ -166,8 +166,8 @@ struct InMemoryCluster {
   }
 
   private mutating func transaction(
-    for step: Step, by registry: ObjectRegistry, _ context: inout PlanContext
-  ) throws(Rejection) -> ObjectTransaction {
+    for step: WriteStep, by registry: ObjectRegistry, _ context: inout PlanContext
+  ) throws(WriteRejection) -> ObjectTransaction {
     do {
       return try registry.transaction(for: step, in: view, context: &context)
     } catch {

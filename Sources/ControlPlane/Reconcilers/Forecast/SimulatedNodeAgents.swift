@@ -5,33 +5,37 @@ import ReconcilerKit
 import Registry
 
 /// Simulates the node agents in a forecast: they stop pods, create volumes, and start every new pod
-/// that passes the `PodStartCheck`.
+/// that passes the `PodStartFailurePredictor`.
 struct SimulatedNodeAgents {
   /// The state before the forecast. The readiness of its pods does not change.
   let initial: ClusterView
-  private let check: PodStartCheck
+  private let check: PodStartFailurePredictor
   private var addressCount: UInt32 = 0
 
-  init(initial: ClusterView, check: PodStartCheck) { (self.initial, self.check) = (initial, check) }
+  init(initial: ClusterView, check: PodStartFailurePredictor) {
+    (self.initial, self.check) = (initial, check)
+  }
 
-  mutating func simulateResponses(on keys: Set<StoreKey>, in copy: inout InMemoryCluster) {
+  mutating func simulateAgentWrites(on keys: Set<StoreKey>, in copy: inout InMemoryCluster) {
     let objects = keys.compactMap { copy.view[$0] }.sorted { $0.keyBytes < $1.keyBytes }
     for object in objects {
-      guard let intent = responseIntent(for: object, in: copy.view, now: copy.now) else { continue }
+      guard let intent = agentWriteIntent(for: object, in: copy.view, now: copy.now) else {
+        continue
+      }
       var context = copy.makePlanContext()
       context.admission.isExempt = true
       let transaction = try? copy.registry.transaction(
-        for: Step([intent]), in: copy.view, context: &context)
+        for: WriteStep([intent]), in: copy.view, context: &context)
       if let transaction { copy.commit(transaction) }
     }
   }
 
-  private mutating func responseIntent(
+  private mutating func agentWriteIntent(
     for object: StoredObject, in view: ClusterView, now: WallTime
   ) -> WriteIntent? {
     if case .desiredVolume(let node, let name) = object.key {
       let isDeleted = DesiredVolumeState(object.json)?.deletesData == true
-      let outcome: VolumeOutcome = isDeleted ? .deleted : .ready(path: "/\(name)")
+      let outcome: VolumeOperationResult = isDeleted ? .deleted : .ready(path: "/\(name)")
       let key = StoreKey.actualVolume(node: node, name: name)
       return .put(key, outcome.makeReport(forRevision: object.modRevision), from: view[key])
     }

@@ -16,7 +16,9 @@ public struct WorkloadForecast: Sendable {
   /// an external provisioner.
   private(set) var dependsOnOthers = false
 
-  static func makeForecasts(from initial: ClusterView, to final: ClusterView, check: PodStartCheck)
+  static func makeForecasts(
+    from initial: ClusterView, to final: ClusterView, check: PodStartFailurePredictor
+  )
     -> [WorkloadForecast]
   {
     var workloads: [ObjectKey: WorkloadForecast] = [:]
@@ -49,7 +51,7 @@ public struct WorkloadForecast: Sendable {
   }
 
   private mutating func addPendingPod(
-    _ pod: StoredObject, in view: ClusterView, _ check: PodStartCheck
+    _ pod: StoredObject, in view: ClusterView, _ check: PodStartFailurePredictor
   ) {
     let node = pod.pod?.node ?? ""
     guard node.isEmpty else {

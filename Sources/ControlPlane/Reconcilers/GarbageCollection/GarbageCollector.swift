@@ -111,7 +111,7 @@ public struct GarbageCollector: Reconciler {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
       let steps = dependents.prefix(dependentsPerPlanMax).map {
-        Step([.update(from: $0, to: $0.json.removingReference(owner: owner.meta.uid))])
+        WriteStep([.update(from: $0, to: $0.json.removingReference(owner: owner.meta.uid))])
       }
       return ReconcilePlan(steps, order: .independent)
     }
@@ -142,6 +142,6 @@ public struct GarbageCollector: Reconciler {
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    return .writing(.removingFinalizer(owner, named: finalizer))
+    return .singleWrite(.removingFinalizer(owner, named: finalizer))
   }
 }

@@ -13,7 +13,7 @@ struct OwnerClassification {
   /// Owners that are waiting for the object to be deleted.
   private var waiting: [OwnerReference] = []
   /// Deleted owners, each with a guard that verifies its absence in the store.
-  private var dangling: [(reference: OwnerReference, proof: Guard)] = []
+  private var dangling: [(reference: OwnerReference, proof: StepPrecondition)] = []
   private var hasOwnerInOtherNamespace = false
 
   init(of object: StoredObject, _ key: ObjectKey, in view: ClusterView) {
@@ -45,7 +45,7 @@ struct OwnerClassification {
       }
       hasOwnerInOtherNamespace = true
     }
-    let proof = named.map(Guard.unchanged) ?? .absent(.object(ownerKey))
+    let proof = named.map(StepPrecondition.unchanged) ?? .absent(.object(ownerKey))
     dangling.append((reference, proof))
   }
 
@@ -57,7 +57,7 @@ struct OwnerClassification {
     if !live.isEmpty || verified.count < dangling.count {
       let removedUIDs = verified.map(\.reference.uid) + (live.isEmpty ? [] : waiting.map(\.uid))
       let rest = removedUIDs.reduce(object.json) { $0.removingReference(owner: $1) }
-      return .writing(.update(from: object, to: rest), guards: verified.map(\.proof))
+      return .singleWrite(.update(from: object, to: rest), guards: verified.map(\.proof))
     }
     let dependents = view.dependents(of: object.meta.uid)
     if !waiting.isEmpty, !dependents.isEmpty {
@@ -83,7 +83,7 @@ struct OwnerClassification {
           + "name: \(reference.name), uid: \(reference.uid)] does not exist in namespace "
           + "\"\(namespace)\"")
     }
-    return .writing(
+    return .singleWrite(
       .delete(object, DeleteOptions(propagation: propagation)), guards: dangling.map(\.proof),
       event: event)
   }
@@ -93,6 +93,6 @@ struct OwnerClassification {
     var owners = updated.metadata.ownerReferences
     for index in owners.indices { owners[index].blockOwnerDeletion = false }
     updated.metadata.ownerReferences = owners
-    return .writing(.update(from: object, to: updated.json))
+    return .singleWrite(.update(from: object, to: updated.json))
   }
 }

@@ -18,7 +18,7 @@ struct Gateway {
     }
   }
 
-  init?(_ key: ObjectKey, reservations: HostReservations, in view: ClusterView) {
+  init?(_ key: ObjectKey, reservations: HostnameReservations, in view: ClusterView) {
     guard let object = view[key], let spec = object.json["spec"],
       let gatewayClass = GatewayAPI.keelsonGatewayClass(of: object, in: view)
     else { return nil }
@@ -55,7 +55,7 @@ struct Gateway {
     guard !named.isEmpty else {
       throw GatewayProblem("NoMatchingParent", "no listener has this sectionName and port")
     }
-    let allowing = named.filter { $0.allows(route, in: view) }
+    let allowing = named.filter { $0.allowsRoute(route, in: view) }
     guard !allowing.isEmpty else {
       throw GatewayProblem(
         "NotAllowedByListeners", "the listeners' allowedRoutes exclude this namespace or kind")

@@ -13,7 +13,7 @@ struct GatewayListener {
   private(set) var kinds: [Kind] = []
   private(set) var certificate: IngressRecord.Certificate?
   /// The hosts for which no other listener of the Gateway on this port is more specific.
-  private(set) var scope = HostScope()
+  private(set) var scope = HostPatternSet()
   /// The problem for the Accepted condition. The next two properties are those for Conflicted and
   /// ResolvedRefs.
   var rejection: GatewayProblem?
@@ -22,7 +22,9 @@ struct GatewayListener {
   private let namespace: String
   private let allowedNamespaces: JSONValue?
 
-  init(_ json: JSONValue, namespace: String, reservations: HostReservations, in view: ClusterView) {
+  init(
+    _ json: JSONValue, namespace: String, reservations: HostnameReservations, in view: ClusterView
+  ) {
     name = json["name"]?.string ?? ""
     port = json["port"]?.int64 ?? 0
     host = json["hostname"]?.string ?? ""
@@ -49,7 +51,9 @@ struct GatewayListener {
     }
   }
 
-  private func validate(tls: JSONValue?, _ reservations: HostReservations) throws(GatewayProblem) {
+  private func validate(tls: JSONValue?, _ reservations: HostnameReservations)
+    throws(GatewayProblem)
+  {
     try GatewayProblem.validateFields(tls, "tls", hasOnly: ["mode", "certificateRefs"])
     guard tls?["mode"] != "Passthrough" else { throw .unsupported("TLS passthrough") }
     guard tls?["certificateRefs"]?.array?.count ?? 0 < 2 else {
@@ -78,7 +82,7 @@ struct GatewayListener {
     if other.endpoint != endpoint || other.host == host {
       let reason = other.endpoint == endpoint ? "HostnameConflict" : "ProtocolConflict"
       conflict = GatewayProblem(reason, "the listener \(other.name) uses the same port")
-    } else if HostScope.patterns(matching: other.host).contains(host) {
+    } else if HostPatternSet.patterns(matching: other.host).contains(host) {
       scope.entries[other.host] = false
     }
   }
@@ -87,7 +91,7 @@ struct GatewayListener {
     rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
   }
 
-  mutating func applyNodeFault(_ fault: IngressFault) {
+  mutating func applyNodeFault(_ fault: IngressProblem) {
     let text = fault.message
     if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {
       rejection = GatewayProblem("PortUnavailable", text)
@@ -100,7 +104,7 @@ struct GatewayListener {
     }
   }
 
-  func allows(_ route: StoredObject, in view: ClusterView) -> Bool {
+  func allowsRoute(_ route: StoredObject, in view: ClusterView) -> Bool {
     guard let key = route.objectKey, kinds.contains(key.kind) else { return false }
     switch allowedNamespaces?["from"]?.string ?? "Same" {
     case "All": return true
@@ -119,8 +123,8 @@ struct GatewayListener {
   func matchingHostnames(of route: StoredObject) -> [String] {
     let names = (route.json["spec"]?["hostnames"]?.array ?? []).compactMap(\.string)
     return (names.isEmpty ? [""] : names).filter(IngressRoute.isValidHost).compactMap { name in
-      if HostScope.patterns(matching: name).contains(host) { return name }
-      return HostScope.patterns(matching: host).contains(name) ? host : nil
+      if HostPatternSet.patterns(matching: name).contains(host) { return name }
+      return HostPatternSet.patterns(matching: host).contains(name) ? host : nil
     }
   }
 }

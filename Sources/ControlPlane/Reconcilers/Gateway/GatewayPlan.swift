@@ -6,9 +6,9 @@ import ReconcilerKit
 
 /// The node records and the status of a Gateway.
 struct GatewayPlan {
-  let steps: [Step]
+  let steps: [WriteStep]
   private let gateway: Gateway
-  private let nodes: ServingNodes
+  private let nodes: IngressServingNodes
   private var listeners: [GatewayListener]
   private var attachedRoutes: [String: Int64] = [:]
   private var problem: GatewayProblem?
@@ -19,19 +19,19 @@ struct GatewayPlan {
     let valid = listeners.filter { $0.problem == nil }
     record.listeners = valid.compactMap(\.endpoint)
     record.certificates = valid.compactMap(\.certificate)
-    if record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern) {
-      record.policy.scope = HostReservations(in: view).allowedHostScope(of: [key.namespace])
+    if record.certificates.flatMap(\.hosts).contains(where: HostPatternSet.isPattern) {
+      record.policy.scope = HostnameReservations(in: view).allowedHostScope(of: [key.namespace])
     }
     if let thumbprint = ACMENames.accountThumbprint(for: gateway.object, in: view) {
       record.routes = listeners.filter {
-        $0.endpoint?.usesTLS == true && $0.rejection == nil && !HostScope.isPattern($0.host)
+        $0.endpoint?.usesTLS == true && $0.rejection == nil && !HostPatternSet.isPattern($0.host)
       }
       .map { IngressRoute(challengesFor: $0.host, thumbprint: thumbprint) }
     }
     if record.json.bytes.count > NodeIngressRecords.bytesMax {
       problem = GatewayProblem("Invalid", "the certificates exceed 512 KiB; split the Gateway")
     }
-    nodes = ServingNodes(
+    nodes = IngressServingNodes(
       record, named: NodeIngressRecords.recordName(of: key), of: gateway.gatewayClass, in: view)
     steps = NodeIngressRecords.syncSteps(problem == nil ? nodes.records : [:], of: key, in: view)
     for fault in nodes.faults {

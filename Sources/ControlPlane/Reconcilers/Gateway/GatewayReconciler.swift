@@ -56,7 +56,7 @@ public struct GatewayReconciler: Reconciler {
       return ReconcilePlan(Self.statusUpdateSteps(object, status: ["conditions": conditions]))
     }
     if key.kind == GatewayAPI.gateway,
-      let gateway = Gateway(key, reservations: HostReservations(in: view), in: view)
+      let gateway = Gateway(key, reservations: HostnameReservations(in: view), in: view)
     {
       let plan = GatewayPlan(gateway, key: key, in: view)
       return ReconcilePlan(
@@ -83,10 +83,10 @@ public struct GatewayReconciler: Reconciler {
       Self.statusUpdateSteps(former, status: ["conditions": conditions]) + removals)
   }
 
-  private static func statusUpdateSteps(_ object: StoredObject, status: JSONValue) -> [Step] {
+  private static func statusUpdateSteps(_ object: StoredObject, status: JSONValue) -> [WriteStep] {
     guard object.json["status"] != status else { return [] }
     var json = object.json
     json["status"] = status
-    return [Step([.updateStatus(from: object, to: json)])]
+    return [WriteStep([.updateStatus(from: object, to: json)])]
   }
 }

@@ -15,10 +15,12 @@ struct GatewayRoutePlan {
   private let route: StoredObject
   private let key: ObjectKey
   private let view: ClusterView
-  private let reservations: HostReservations
+  private let reservations: HostnameReservations
 
   init(_ route: StoredObject, key: ObjectKey, in view: ClusterView, at now: WallTime) {
-    (self.route, self.key, self.view, reservations) = (route, key, view, HostReservations(in: view))
+    (self.route, self.key, self.view, reservations) = (
+      route, key, view, HostnameReservations(in: view)
+    )
     parseRules()
     let controller = JSONValue.string(GatewayAPI.controller)
     let previous = route.json["status"]?["parents"]?.array ?? []
@@ -116,7 +118,7 @@ struct GatewayRoutePlan {
         if let conflictMessage = reservations.conflictMessage(to: host, in: namespaces) {
           throw GatewayProblem("HostReserved", conflictMessage)
         }
-        if HostScope.isPattern(host) {
+        if HostPatternSet.isPattern(host) {
           record.policy.scope = reservations.allowedHostScope(of: namespaces)
         }
         var routes = rules.flatMap { $0.makeRoutes(host: host, on: listener) }
@@ -133,7 +135,7 @@ struct GatewayRoutePlan {
       }
     }
     guard !record.routes.isEmpty else { return [] }
-    let nodes = ServingNodes(
+    let nodes = IngressServingNodes(
       record, named: NodeIngressRecords.recordName(of: key), of: gateway.gatewayClass, in: view)
     records.merge(nodes.records) { first, second in
       var merged = first
@@ -141,7 +143,7 @@ struct GatewayRoutePlan {
       merged.policy.scope.entries.merge(second.policy.scope.entries) { $0 && $1 }
       return merged
     }
-    let reasons: [IngressFault.Reason: String] = [
+    let reasons: [IngressProblem.Reason: String] = [
       .badPath: "UnsupportedValue", .conflict: "Conflict",
     ]
     return nodes.faults.compactMap { fault in

@@ -16,9 +16,9 @@ struct BackendResolver {
   /// Without a scheme, the port's `appProtocol` selects one.
   mutating func resolveBackend(
     _ key: ObjectKey, port requestedPort: IntOrString, scheme: IngressRoute.Scheme? = nil
-  ) throws(IngressFault) -> IngressRoute.Backend {
-    func makeBackendFault(_ text: String) -> IngressFault {
-      IngressFault(.badBackend, "service/\(key.name) \(text)")
+  ) throws(IngressProblem) -> IngressRoute.Backend {
+    func makeBackendFault(_ text: String) -> IngressProblem {
+      IngressProblem(.badBackend, "service/\(key.name) \(text)")
     }
     guard let object = view[key] else {
       throw makeBackendFault("does not exist in the namespace \(key.namespace)")

@@ -33,7 +33,7 @@ public struct IngressReconciler: Reconciler {
     case .object(let key)? where key.kind == IngressClasses.kind:
       return view.objects(.ingress).map { .key($0.key) }
     case .object(let key)? where key.kind == .networkPolicy:
-      return AuthServiceAccess.ingresses(affectedBy: old, new, in: view)
+      return CrossNamespaceAuthURLPolicy.ingresses(affectedBy: old, new, in: view)
     case .object(let key)? where key.kind == .node && new == nil:
       return affected + [.key(.actualIngress(key.name))]
     case .desiredIngress(let node, _)?, .actualIngress(let node)?:
@@ -49,39 +49,43 @@ public struct IngressReconciler: Reconciler {
   {
     if case .key(.actualIngress(let node)) = key { return Self.cleanUpNode(node, in: view) }
     guard case .key(.object(let key)) = key, key.kind == .ingress else { return .nothing }
-    let reportedFaults = context.savedState.take() as? [IngressFault] ?? []
+    let reportedFaults = context.savedState.take() as? [IngressProblem] ?? []
     guard let ingress = view[key] else {
       return ReconcilePlan(NodeIngressRecords.syncSteps([:], of: key, in: view))
     }
-    let placement = IngressPlacement(ingress, in: view)
+    let placement = IngressNodeAssignment(ingress, in: view)
     if !placement.faults.isEmpty { context.savedState = placement.faults }
     let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {
-      Step([], event: .warning(ingress, $0.reason.rawValue, $0.message))
+      WriteStep([], event: .warning(ingress, $0.reason.rawValue, $0.message))
     }
     let recordSteps = NodeIngressRecords.syncSteps(placement.records, of: key, in: view)
     if placement.record != nil {
-      return ReconcilePlan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
+      return ReconcilePlan(
+        recordSteps + Self.addressStatusSteps(placement.addresses, in: ingress) + warnings)
     }
     // Clear the Ingress's addresses before removing its node records, because the records are the
     // only evidence that Keelson served it.
     let wasOwn = !recordSteps.isEmpty && Self.hasOnlyNodeAddresses(ingress, in: view)
-    return ReconcilePlan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
+    return ReconcilePlan(
+      (wasOwn ? Self.addressStatusSteps([], in: ingress) : []) + recordSteps + warnings)
   }
 
-  private static func publish(_ addresses: [String], in ingress: StoredObject) -> [Step] {
+  private static func addressStatusSteps(_ addresses: [String], in ingress: StoredObject)
+    -> [WriteStep]
+  {
     let entries = addresses.map { address in
       NetworkingV1.IngressLoadBalancerIngress { $0.ip = address }
     }
     var updated = NetworkingV1.Ingress(ingress)
     guard entries != updated.status.loadBalancer.ingress else { return [] }
     updated.status.loadBalancer.ingress = entries
-    return [Step([.updateStatus(from: ingress, to: updated.json)])]
+    return [WriteStep([.updateStatus(from: ingress, to: updated.json)])]
   }
 
   /// Whether all addresses in the status belong to nodes. Any other address was written by a
   /// controller that has taken over the Ingress.
   private static func hasOnlyNodeAddresses(_ ingress: StoredObject, in view: ClusterView) -> Bool {
-    let own = Set(view.objects(.node).flatMap(ServingNodes.addresses))
+    let own = Set(view.objects(.node).flatMap(IngressServingNodes.addresses))
     return NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.allSatisfy {
       own.contains($0.ip)
     }
@@ -92,6 +96,6 @@ public struct IngressReconciler: Reconciler {
     let records = NodeIngressRecords.storedRecords(for: node, in: view).map(\.record)
     guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }
     let leftovers = records + [view[.actualIngress(node)]].compactMap(\.self)
-    return ReconcilePlan(leftovers.map { Step([.remove($0)]) })
+    return ReconcilePlan(leftovers.map { WriteStep([.remove($0)]) })
   }
 }

@@ -14,9 +14,9 @@ struct IngressSecret {
   /// every hash at each reload, and this limit keeps that within 2 seconds.
   private static let passwordCostMax = 2048
 
-  init(_ key: ObjectKey, in view: ClusterView) throws(IngressFault) {
+  init(_ key: ObjectKey, in view: ClusterView) throws(IngressProblem) {
     guard let secret = view[key] else {
-      throw IngressFault(
+      throw IngressProblem(
         .badCertificate, "secret/\(key.name) does not exist in the namespace \(key.namespace)")
     }
     (name, data) = (key.name, CoreV1.Secret(secret).data)
@@ -24,20 +24,20 @@ struct IngressSecret {
 
   var hasKey: Bool { data["tls.key"] != nil }
 
-  func certificate(for hosts: [String]) throws(IngressFault) -> IngressRecord.Certificate {
+  func certificate(for hosts: [String]) throws(IngressProblem) -> IngressRecord.Certificate {
     guard let chain = data["tls.crt"], let key = data["tls.key"],
       chain.utf8.count + key.utf8.count <= Self.encodedBytesMax
     else { throw makeSecretFault("must contain tls.crt and tls.key, at most 48 KiB in total") }
     return .init(secret: name, hosts: hosts, chain: chain, key: key)
   }
 
-  func caCertificate() throws(IngressFault) -> IngressRecord.Certificate {
+  func caCertificate() throws(IngressProblem) -> IngressRecord.Certificate {
     guard let chain = data["ca.crt"] else { throw makeSecretFault("must contain ca.crt") }
     return .init(secret: name, hosts: [], chain: chain, key: nil)
   }
 
   /// Reads an htpasswd file from the key `auth`, or else one hash from each key.
-  func parsePasswordHashes(isMap: Bool) throws(IngressFault) -> [String: PasswordHash] {
+  func parsePasswordHashes(isMap: Bool) throws(IngressProblem) -> [String: PasswordHash] {
     func decodeBase64(_ text: String?) -> String { text.flatMap(Base64.decode)?.text ?? "" }
     let file =
       isMap
@@ -66,7 +66,7 @@ struct IngressSecret {
     return users
   }
 
-  private func makeSecretFault(_ text: String) -> IngressFault {
-    IngressFault(.badCertificate, "secret/\(name) \(text)")
+  private func makeSecretFault(_ text: String) -> IngressProblem {
+    IngressProblem(.badCertificate, "secret/\(name) \(text)")
   }
 }

@@ -10,7 +10,7 @@ import ReconcilerKit
 /// becomes a fault, and the other parts keep working.
 struct IngressTranslation {
   private(set) var record: IngressRecord
-  private(set) var faults: [IngressFault] = []
+  private(set) var faults: [IngressProblem] = []
   /// The reason why every route responds with 503, if there is one.
   private(set) var rejectionReason: String?
   let nginx: NginxAnnotations
@@ -57,7 +57,7 @@ struct IngressTranslation {
       rejectionReason =
         "its rules, certificates and passwords exceed 512 KiB; split it into several Ingresses"
       record.routes.removeAll(where: \.isChallenge)
-      if !hasAllRules || isTooLarge { blockHosts(of: rules) }
+      if !hasAllRules || isTooLarge { rejectRequestsToHosts(of: rules) }
     }
     applyHostReservations()
   }
@@ -81,7 +81,7 @@ struct IngressTranslation {
   }
 
   /// Replaces the rules with one route for each of their hosts.
-  private mutating func blockHosts(of rules: [NetworkingV1.IngressRule]) {
+  private mutating func rejectRequestsToHosts(of rules: [NetworkingV1.IngressRule]) {
     record.routes.removeAll { $0.match != .rest }
     for host in Set(rules.filter { $0.http != nil }.map(\.host)).sorted() {
       var route = IngressRoute(host: host, .prefix("/"), to: nil)
@@ -123,9 +123,9 @@ struct IngressTranslation {
   private mutating func makeRoute(
     _ host: String, _ match: IngressRoute.Match, to reference: NetworkingV1.IngressBackend
   ) -> IngressRoute {
-    do throws(IngressFault) {
+    do throws(IngressProblem) {
       guard let name = reference.service?.name, let port = reference.service?.port else {
-        throw IngressFault(
+        throw IngressProblem(
           .badBackend, "resource backends are not supported; use a Service backend")
       }
       var backend = try resolver.resolveBackend(
@@ -148,7 +148,7 @@ struct IngressTranslation {
 
   private mutating func addWWWRedirects(to hosts: [String]) {
     let known = Set(hosts)
-    for host in hosts where !HostScope.isPattern(host) {
+    for host in hosts where !HostPatternSet.isPattern(host) {
       var route = IngressRoute(
         host: host.removingPrefix("www.") ?? "www." + host, .prefix("/"), to: nil)
       route.filters = [.redirect(to: "$scheme://\(host)$request_uri", status: 308)]
@@ -157,7 +157,7 @@ struct IngressTranslation {
   }
 
   private mutating func applyHostReservations() {
-    let reservations = HostReservations(in: view)
+    let reservations = HostnameReservations(in: view)
     var denied: Set<String> = []
     for host in Set(record.routes.map(\.host) + record.certificates.flatMap(\.hosts)).sorted() {
       guard let conflictMessage = reservations.conflictMessage(to: host, in: [namespace]) else {
@@ -173,8 +173,8 @@ struct IngressTranslation {
     if !denied.isEmpty, record.routes.isEmpty {
       rejectionReason = rejectionReason ?? faults.last?.message
     }
-    if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest })
-      || record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern)
+    if record.routes.contains(where: { HostPatternSet.isPattern($0.host) || $0.match == .rest })
+      || record.certificates.flatMap(\.hosts).contains(where: HostPatternSet.isPattern)
     {
       record.policy.scope = reservations.allowedHostScope(of: [namespace])
     }
@@ -188,11 +188,11 @@ struct IngressTranslation {
     let hosts = entry.hosts.isEmpty ? ruleHosts : entry.hosts
     bytes += hosts.reduce(0) { $0 + $1.utf8.count + 1 }
     if let thumbprint = ACMENames.accountThumbprint(for: ingress, in: view) {
-      record.routes += hosts.filter { !HostScope.isPattern($0) }.map {
+      record.routes += hosts.filter { !HostPatternSet.isPattern($0) }.map {
         IngressRoute(challengesFor: $0, thumbprint: thumbprint)
       }
     }
-    do throws(IngressFault) {
+    do throws(IngressProblem) {
       if secrets[name] == nil {
         secrets[name] = try IngressSecret(
           ObjectKey(.secret, namespace: namespace, name: name), in: view)
@@ -216,16 +216,18 @@ struct IngressTranslation {
     }
     for error in nginx.errors { addFault(.ignoredAnnotation, error) }
     rejectionReason = annotations.rejectionReason
-    do { try buildPolicy() } catch { rejectionReason = rejectionReason ?? error.message }
+    do { try applyAuthAndProxySettings() } catch {
+      rejectionReason = rejectionReason ?? error.message
+    }
   }
 
-  private mutating func buildPolicy() throws(IngressFault) {
+  private mutating func applyAuthAndProxySettings() throws(IngressProblem) {
     (record.policy.filters, record.policy.upstream) = (nginx.filters, nginx.upstream)
     if let (key, isMap) = nginx.passwords {
       record.policy.users = try IngressSecret(key, in: view).parsePasswordHashes(isMap: isMap)
     }
     if let url = nginx.authServer, let service = ObjectKey(serviceHost: url.host, from: namespace) {
-      try AuthServiceAccess.checkAccess(service, from: namespace, in: view)
+      try CrossNamespaceAuthURLPolicy.checkAccess(service, from: namespace, in: view)
       record.policy.authBackend = try resolver.resolveBackend(
         service, port: .int(Int32(url.effectivePort ?? 80)),
         scheme: url.scheme == "https" ? .https : nil)
@@ -237,7 +239,7 @@ struct IngressTranslation {
     }
   }
 
-  private mutating func addFault(_ reason: IngressFault.Reason, _ message: String) {
-    faults.append(IngressFault(reason, message))
+  private mutating func addFault(_ reason: IngressProblem.Reason, _ message: String) {
+    faults.append(IngressProblem(reason, message))
   }
 }

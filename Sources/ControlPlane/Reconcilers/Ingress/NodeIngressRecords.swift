@@ -34,15 +34,15 @@ enum NodeIngressRecords {
   /// Returns the steps that write an object's records to these nodes, and remove them from all
   /// others.
   static func syncSteps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
-    -> [Step]
+    -> [WriteStep]
   {
     view.objects(.node).compactMap { node in
       let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: recordName(of: key))
       guard let json = records[node.meta.name]?.json else {
-        return view[recordKey].map { Step([.remove($0)]) }
+        return view[recordKey].map { WriteStep([.remove($0)]) }
       }
       return view[recordKey]?.json == json
-        ? nil : Step([.put(recordKey, json, from: view[recordKey])])
+        ? nil : WriteStep([.put(recordKey, json, from: view[recordKey])])
     }
   }
 
@@ -57,7 +57,7 @@ enum NodeIngressRecords {
       keys =
         kinds.allSatisfy { view.count(of: $0) == 0 } || hasSameServingState(old, new) ? [] : all
     case .object(let key)? where key.kind == .namespace:
-      let name = HostReservations.annotation
+      let name = HostnameReservations.annotation
       keys = old?.meta.annotations[name] == new?.meta.annotations[name] ? [] : all
     case .object(ACMENames.account)?: keys = all
     case .object(let key)?:
@@ -81,6 +81,6 @@ enum NodeIngressRecords {
     guard let old, let new else { return false }
     return old.meta.labels == new.meta.labels && old.meta.annotations == new.meta.annotations
       && old.node?.isReady == new.node?.isReady
-      && ServingNodes.addresses(of: old) == ServingNodes.addresses(of: new)
+      && IngressServingNodes.addresses(of: old) == IngressServingNodes.addresses(of: new)
   }
 }

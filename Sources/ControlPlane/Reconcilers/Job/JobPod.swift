@@ -51,7 +51,7 @@ struct JobPod {
 
   var uid: String { object.meta.uid }
   var isActive: Bool { outcome == nil && !isTerminating }
-  var isTracked: Bool { JobTrackingFinalizer.isTracked(object) }
+  var isTracked: Bool { JobTrackingFinalizer.hasTrackingFinalizer(object) }
   var hasFailed: Bool { outcome != nil && outcome != .succeeded }
 
   /// The failure counts for a failed pod's index, including this pod.

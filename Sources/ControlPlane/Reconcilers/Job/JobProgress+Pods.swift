@@ -18,25 +18,25 @@ extension JobProgress {
 
   /// Removes the finalizers of the pods that the status has counted, and deletes those that are
   /// still running.
-  func finalizerRemovalSteps() -> [Step] {
+  func finalizerRemovalSteps() -> [WriteStep] {
     countedPods.prefix(PodControl.burst).map { pod in
       pod.isActive ? deleteStep(pod.object) : finalizerStep(of: pod, isTracked: false)
     }
   }
 
   /// Adds the finalizer to active pods that lack it, such as adopted ones.
-  func addFinalizerSteps() -> [Step] {
+  func addFinalizerSteps() -> [WriteStep] {
     pods.filter { $0.isActive && !$0.isTracked }.prefix(PodControl.burst)
       .map { finalizerStep(of: $0, isTracked: true) }
   }
 
-  private func finalizerStep(of pod: JobPod, isTracked: Bool) -> Step {
+  private func finalizerStep(of pod: JobPod, isTracked: Bool) -> WriteStep {
     JobTrackingFinalizer.finalizerUpdateStep(
       setting: isTracked, of: pod.object, guards: [.unchanged(job)])
   }
 
   /// Deletes excess pods, starting with those that have made the least progress.
-  func excessPodDeletions() -> [Step] {
+  func excessPodDeletions() -> [WriteStep] {
     func leastAdvancedPods(_ count: Int, of pods: [StoredObject]) -> [StoredObject] {
       count > 0 ? PodDeletionOrder(pods, related: [:], now: now).firstPodsToDelete(count) : []
     }
@@ -60,7 +60,7 @@ extension JobProgress {
   }
 
   /// The finalizer is removed in the same write, so that the deletion never counts as a failure.
-  private func deleteStep(_ pod: StoredObject) -> Step {
+  private func deleteStep(_ pod: StoredObject) -> WriteStep {
     var options = DeleteOptions()
     options.finalizerToRemove = ObjectIndexFields.jobFinalizer
     var step = PodControl(of: job).deleteStep(pod)
@@ -71,7 +71,7 @@ extension JobProgress {
   /// Creates the missing pods. `retryTime` is when the first pod that is still in backoff is due.
   func podCreationSteps(
     after backoff: JobBackoff, context: inout PlanContext
-  ) -> (steps: [Step], retryTime: WallTime?) {
+  ) -> (steps: [WriteStep], retryTime: WallTime?) {
     var unfinished = pods.filter { $0.outcome == nil }
     if context.plantedBug.is(.pendingPodsUncounted) {
       unfinished.removeAll { $0.object.pod?.phase == .pending }
@@ -89,7 +89,7 @@ extension JobProgress {
     }
     let usedIndexes = counts.completedIndexes.union(counts.failedIndexes)
       .adding(unfinished.compactMap(\.index))
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     var waits: [WallTime] = []
     // An index in backoff still counts against the parallelism, which limits the number of retained
     // failed pods.

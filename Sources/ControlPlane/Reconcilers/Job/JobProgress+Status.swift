@@ -6,7 +6,7 @@ import ReconcilerKit
 extension JobProgress {
   /// Returns the step that updates the Job's status and records its Event, or nil if the status is
   /// up to date.
-  func statusStep() -> Step? {
+  func statusStep() -> WriteStep? {
     var status = BatchV1.Job(job).status
     counts.write(into: &status)
     countPods(in: &status)
@@ -19,13 +19,15 @@ extension JobProgress {
     return updateStep(writing: status, event: event)
   }
 
-  func podCountUpdateStep() -> Step? {
+  func podCountUpdateStep() -> WriteStep? {
     var status = BatchV1.Job(job).status
     countPods(in: &status)
     return updateStep(writing: status)
   }
 
-  private func updateStep(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil) -> Step? {
+  private func updateStep(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil)
+    -> WriteStep?
+  {
     var updated = BatchV1.Job(job)
     updated.status = status
     return .statusUpdate(of: job, to: updated.json, event: event)

@@ -42,7 +42,7 @@ struct JobProgress {
     var remaining: [JobPod] = []
     for pod in unlisted {
       if let outcome = pod.outcome, pod.index.flatMap({ predecessors[$0] })?.uid != pod.uid {
-        record(pod, as: outcome, after: stored)
+        recordFinishedPod(pod, as: outcome, after: stored)
       } else {
         remaining.append(pod)
       }
@@ -52,7 +52,7 @@ struct JobProgress {
     // Pods that are stopped early count as failed if the Job fails, and are ignored if it succeeds.
     for pod in remaining {
       let action = verdict.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
-      record(pod, as: pod.outcome ?? .failed(action), after: stored)
+      recordFinishedPod(pod, as: pod.outcome ?? .failed(action), after: stored)
     }
   }
 
@@ -81,7 +81,7 @@ struct JobProgress {
     return found
   }
 
-  private mutating func record(
+  private mutating func recordFinishedPod(
     _ pod: JobPod, as outcome: JobPod.Outcome, after stored: JobPodCounts
   ) {
     let isOutOfRange = spec.indexCount != nil && pod.index == nil

@@ -97,18 +97,18 @@ public struct JobReconciler: WorkloadController {
 
   /// Reports a rejected pod. The status is written anyway, so that the deadline starts.
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let job = owner(at: key, in: view), !job.meta.isBeingDeleted,
       let progress = Self.progress(of: job, in: view, now: context.now)
     else { return .nothing }
     let warning = PodControl(of: job).rejectionEvent(rejection)
     if let status = progress.statusStep() {
-      return ReconcilePlan([status, Step([], event: warning)])
+      return ReconcilePlan([status, WriteStep([], event: warning)])
     }
     // Each attempt uses a new pod name, so the message alone would always look new.
     return warning.isUnrecorded(in: view, ignoringMessage: true)
-      ? ReconcilePlan([Step([], event: warning)]) : .nothing
+      ? ReconcilePlan([WriteStep([], event: warning)]) : .nothing
   }
 
   /// Returns nil for a Job that is finished, invalid or managed by another controller.

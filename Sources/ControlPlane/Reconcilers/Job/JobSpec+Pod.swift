@@ -16,7 +16,8 @@ extension JobSpec {
 
   func makePod(of job: StoredObject, random: inout PRNG) -> CoreV1.Pod {
     let name = ObjectNames.generateName("\(job.meta.name)-", &random)
-    return JobTrackingFinalizer.settingTracked(true, in: template.makePod(named: name, of: job))
+    return JobTrackingFinalizer.settingTrackingFinalizer(
+      true, in: template.makePod(named: name, of: job))
   }
 
   /// Returns a pod that has its index in its name, hostname, labels and environment.
@@ -40,7 +41,7 @@ extension JobSpec {
     pod.spec.hostname = "\(job.meta.name)-\(index)"
     pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)
     pod.spec.containers = pod.spec.containers.map(Self.withIndexVariable)
-    return JobTrackingFinalizer.settingTracked(true, in: pod)
+    return JobTrackingFinalizer.settingTrackingFinalizer(true, in: pod)
   }
 
   private static func withIndexVariable(_ container: CoreV1.Container) -> CoreV1.Container {

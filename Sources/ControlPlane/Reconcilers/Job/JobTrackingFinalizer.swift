@@ -5,22 +5,25 @@ import ReconcilerKit
 /// Manages the finalizer that retains a pod until its Job has counted it, and removes it from
 /// orphans: pods that no Job will count.
 enum JobTrackingFinalizer {
-  static func isTracked(_ pod: StoredObject) -> Bool {
+  static func hasTrackingFinalizer(_ pod: StoredObject) -> Bool {
     pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
   }
 
-  static func settingTracked(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
+  static func settingTrackingFinalizer(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
     let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
     pod.metadata.finalizers = others + (isTracked ? [ObjectIndexFields.jobFinalizer] : [])
     return pod
   }
 
-  static func finalizerUpdateStep(setting isTracked: Bool, of pod: StoredObject, guards: [Guard])
-    -> Step
+  static func finalizerUpdateStep(
+    setting isTracked: Bool, of pod: StoredObject, guards: [StepPrecondition]
+  )
+    -> WriteStep
   {
-    Step(
-      [.update(from: pod, to: settingTracked(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
+    WriteStep(
+      [.update(from: pod, to: settingTrackingFinalizer(isTracked, in: CoreV1.Pod(pod)).json)],
+      guards: guards)
   }
 
   static func hasStoppedCountingPods(_ job: StoredObject) -> Bool {
@@ -30,7 +33,7 @@ enum JobTrackingFinalizer {
   /// Returns whether a pod has the finalizer although its Job is deleted, finished or no longer its
   /// owner.
   static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
-    guard isTracked(pod) else { return false }
+    guard hasTrackingFinalizer(pod) else { return false }
     if let job = view.controller(of: pod, .job) {
       return hasStoppedCountingPods(job) && !JobSpec.isManagedElsewhere(job)
     }
@@ -42,11 +45,11 @@ enum JobTrackingFinalizer {
 
   /// Removes the finalizer from an orphan. The step compares the Job's key, because the cache may
   /// not have the Job yet.
-  static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> Step {
-    var guards: [Guard] = []
+  static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> WriteStep {
+    var guards: [StepPrecondition] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {
       let key = StoreKey.object(ObjectKey(.job, namespace: own.namespace, name: owner.name))
-      guards = [view[key].map(Guard.exists) ?? .absent(key)]
+      guards = [view[key].map(StepPrecondition.exists) ?? .absent(key)]
     }
     return finalizerUpdateStep(setting: false, of: pod, guards: guards)
   }

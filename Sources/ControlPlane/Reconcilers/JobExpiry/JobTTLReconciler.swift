@@ -20,7 +20,7 @@ public struct JobTTLReconciler: WorkloadController {
     guard let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished?.asCount,
       !job.meta.isBeingDeleted, let expiry = JobCompletion(job)?.time?.adding(seconds: seconds)
     else { return .nothing }
-    let deletion = ReconcilePlan.writing(.delete(job, DeleteOptions(propagation: .foreground)))
+    let deletion = ReconcilePlan.singleWrite(.delete(job, DeleteOptions(propagation: .foreground)))
     if context.plantedBug.is(.expiredEarly) { return deletion }
     return expiry <= context.now
       ? deletion : ReconcilePlan(requeueAfter: context.cappedDelay(until: expiry))

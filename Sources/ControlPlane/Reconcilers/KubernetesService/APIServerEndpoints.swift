@@ -61,7 +61,7 @@ struct APIServerEndpoints {
   }
 
   /// The writes that update the objects. Empty if no server is known.
-  var steps: [Step] {
+  var steps: [WriteStep] {
     guard !groups.isEmpty else { return [] }
     let namespace = Self.service.namespace
     let endpoints = ObjectKey(.endpoints, namespace: namespace, name: Self.service.name)
@@ -77,13 +77,13 @@ struct APIServerEndpoints {
     let leftovers = view.objects(.endpointSlice, in: namespace).filter {
       Self.isManagedSlice($0) && !names.contains($0.meta.name) && !$0.meta.isBeingDeleted
     }
-    return steps.compactMap { $0 } + leftovers.map { Step([.delete($0)]) }
+    return steps.compactMap { $0 } + leftovers.map { WriteStep([.delete($0)]) }
   }
 
   private func syncObjectStep(
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>
-  ) -> Step? {
+  ) -> WriteStep? {
     let existing = view[key]
     var updated = AnyKind.Object(existing?.json ?? JSONObject())
     updated.metadata.name = key.name
@@ -91,9 +91,9 @@ struct APIServerEndpoints {
     updated.metadata.labels[label.name] = label.value
     var object = updated.json
     for (name, value) in content { object[name] = value }
-    guard let existing else { return Step([.create(key.kind, object)]) }
+    guard let existing else { return WriteStep([.create(key.kind, object)]) }
     guard object != existing.json, !existing.meta.isBeingDeleted else { return nil }
-    return Step([.update(from: existing, to: object)])
+    return WriteStep([.update(from: existing, to: object)])
   }
 
   // MARK: - Content

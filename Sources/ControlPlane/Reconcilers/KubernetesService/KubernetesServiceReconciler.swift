@@ -49,7 +49,7 @@ public struct KubernetesServiceReconciler: Reconciler {
       !namespace.meta.isBeingDeleted
     else { return .nothing }
     var steps = APIServerEndpoints(endpoints, in: view).steps
-    if view[Self.key] == nil { steps.insert(Step([.create(.service, service)]), at: 0) }
+    if view[Self.key] == nil { steps.insert(WriteStep([.create(.service, service)]), at: 0) }
     return ReconcilePlan(steps, order: .independent)
   }
 

@@ -8,28 +8,28 @@ import ReconcilerKit
 enum AddressAnnouncerPlanner {
   static func planAddressRecord(_ name: String, in view: ClusterView) -> ReconcilePlan {
     guard let stored = view[.balancer(name)] else { return .nothing }
-    guard let address = IPAddress(name), let record = BalancerRecord(stored.json) else {
-      return .writing(.remove(stored))
+    guard let address = IPAddress(name), let record = LoadBalancerAddressRecord(stored.json) else {
+      return .singleWrite(.remove(stored))
     }
     let owner = ObjectKey(balanced: record.service)
     guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
       // Guard on the Service, because the cache may have received the record before the Service
       // status that was written with it.
-      return .writing(.remove(stored), guards: [.unchangedOrAbsent(owner, in: view)])
+      return .singleWrite(.remove(stored), guards: [.unchangedOrAbsent(owner, in: view)])
     }
     var updated = record
     updated.selectNodes(address, among: eligibleNodes(to: address, of: service, in: view))
     return updated == record
-      ? .nothing : ReconcilePlan.writing(.put(stored.key, updated.json, from: stored))
+      ? .nothing : ReconcilePlan.singleWrite(.put(stored.key, updated.json, from: stored))
   }
 
   static func eligibleNodes(
     to address: IPAddress, of service: LoadBalancerService, in view: ClusterView
-  ) -> [String: BalancerReport] {
-    var reports: [String: BalancerReport] = [:]
+  ) -> [String: LoadBalancerNodeReport] {
+    var reports: [String: LoadBalancerNodeReport] = [:]
     for node in view.objects(.node).compactMap(BalancerNode.init) {
       guard let stored = view[.actualBalancer(node.name)] else { continue }
-      let report = BalancerReport(stored.json)
+      let report = LoadBalancerNodeReport(stored.json)
       if report.networks.contains(where: { $0.contains(address) }) { reports[node.name] = report }
     }
     guard service.isLocal else { return reports }
@@ -52,7 +52,7 @@ enum AddressAnnouncerPlanner {
       : view.objects(.node).map(\.meta.name)
     return nodes.contains { node in
       guard let stored = view[.actualBalancer(node)] else { return false }
-      return BalancerReport(stored.json).bgpFamilies.contains(address.family)
+      return LoadBalancerNodeReport(stored.json).bgpFamilies.contains(address.family)
     }
   }
 

@@ -53,16 +53,16 @@ struct CloudBalancerPlanner {
     }
     if case .calling(let call)? = context.savedState as? SavedState {
       guard let outcome = context.externalCallOutcome else {
-        return .running(
-          ExternalCall(
+        return .runningProgram(
+          ExternalProgramCall(
             program: program, arguments: [call.verb, name], input: call.input,
             timeout: settings.providerTimeout))
       }
       context.savedState = nil
-      return planOutcomeUpdate(call, outcome)
+      return planAfterProviderCall(call, outcome)
     }
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
-      return .writing(.addingFinalizer(object, named: Self.finalizer))
+      return .singleWrite(.addingFinalizer(object, named: Self.finalizer))
     }
     // A Service must not be treated as deleted just because the cache does not have it yet.
     if let written = view[key]?.modRevision, view.syncedRevision < written {
@@ -80,8 +80,8 @@ struct CloudBalancerPlanner {
     context.savedState = SavedState.calling(call)
     var started = record
     (started.calls, started.input, started.isInFlight) = (record.calls &+ 1, call.input, true)
-    let guards = object.map { [Guard.unchanged($0)] } ?? []
-    return .writing(.put(key, started.json, from: view[key]), guards: guards)
+    let guards = object.map { [StepPrecondition.unchanged($0)] } ?? []
+    return .singleWrite(.put(key, started.json, from: view[key]), guards: guards)
   }
 
   /// Returns the remaining delay before a call, or nil if it may be made now.
@@ -102,7 +102,9 @@ struct CloudBalancerPlanner {
     return pause
   }
 
-  private func planOutcomeUpdate(_ call: CloudProviderCall, _ outcome: ExternalCall.Outcome)
+  private func planAfterProviderCall(
+    _ call: CloudProviderCall, _ outcome: ExternalProgramCall.Outcome
+  )
     -> ReconcilePlan
   {
     var finished = record
@@ -110,13 +112,13 @@ struct CloudBalancerPlanner {
     do {
       finished.ingress = try call.parseIngressEntries(after: outcome)
       (finished.failure, finished.failures) = (nil, 0)
-      if call == .delete, let stored = view[key] { return .writing(.remove(stored)) }
+      if call == .delete, let stored = view[key] { return .singleWrite(.remove(stored)) }
     } catch {
       finished.failure =
         "the provider failed to \(call.verb) load balancer \(name): \(error.reason)"
       finished.failures += 1
     }
-    var step = Step([.put(key, finished.json, from: view[key])])
+    var step = WriteStep([.put(key, finished.json, from: view[key])])
     // Report the failure in an Event, because a Service that is no longer of type LoadBalancer has
     // no condition for it.
     if let object, service ?? terminatingService == nil, let failure = finished.failure {
@@ -145,6 +147,6 @@ struct CloudBalancerPlanner {
 
   private func planFinalizerRemoval() -> ReconcilePlan {
     guard let object, object.meta.finalizers.contains(Self.finalizer) else { return .nothing }
-    return .writing(.removingFinalizer(object, named: Self.finalizer), guards: [.absent(key)])
+    return .singleWrite(.removingFinalizer(object, named: Self.finalizer), guards: [.absent(key)])
   }
 }

@@ -43,7 +43,9 @@ enum CloudProviderCall: Equatable, Sendable {
   var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
 
   /// Parses the provider's output, and returns the entries for `status.loadBalancer.ingress`.
-  func parseIngressEntries(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
+  func parseIngressEntries(after outcome: ExternalProgramCall.Outcome) throws(Failure)
+    -> [JSONValue]
+  {
     switch outcome {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []

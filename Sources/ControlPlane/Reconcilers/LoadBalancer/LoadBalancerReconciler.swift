@@ -51,7 +51,7 @@ public struct LoadBalancerReconciler: Reconciler {
       return .nothing
     }
     updated.status.conditions.remove(LoadBalancerService.conditionType)
-    return .writing(.updateStatus(from: service, to: updated.json))
+    return .singleWrite(.updateStatus(from: service, to: updated.json))
   }
 
   // MARK: - Watched changes
@@ -120,8 +120,8 @@ public struct LoadBalancerReconciler: Reconciler {
   private static func affectedStoreKeys(
     ofReport old: StoredObject?, _ new: StoredObject?, _ view: ClusterView
   ) -> [StoreKey] {
-    let before = BalancerReport(old?.json ?? JSONObject())
-    let after = BalancerReport(new?.json ?? JSONObject())
+    let before = LoadBalancerNodeReport(old?.json ?? JSONObject())
+    let after = LoadBalancerNodeReport(new?.json ?? JSONObject())
     guard before.networks == after.networks, before.bgpFamilies == after.bgpFamilies else {
       return view.objects(.service).flatMap { affectedServiceKeys(of: $0) }
     }
@@ -136,6 +136,7 @@ public struct LoadBalancerReconciler: Reconciler {
     guard !isDeleted else {
       return view.objects(.service).compactMap { LoadBalancerService($0)?.object.key }
     }
-    return BalancerRecord(record.json).map { [.object(ObjectKey(balanced: $0.service))] } ?? []
+    return LoadBalancerAddressRecord(record.json).map { [.object(ObjectKey(balanced: $0.service))] }
+      ?? []
   }
 }

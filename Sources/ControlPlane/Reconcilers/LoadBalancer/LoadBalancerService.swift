@@ -61,7 +61,7 @@ struct LoadBalancerService {
     updated.status.loadBalancer.ingress = ingress
     updated.status.conditions.set(state, at: now)
     guard !object.isEquivalent(to: updated.json) || !intents.isEmpty else { return .nothing }
-    var step = Step(intents + [.updateStatus(from: object, to: updated.json)])
+    var step = WriteStep(intents + [.updateStatus(from: object, to: updated.json)])
     if updated.status.conditions != conditions {
       step.event = PlannedEvent(
         regarding: object, type: state.status == "False" ? .warning : .normal,
@@ -86,8 +86,8 @@ extension Condition {
 }
 
 extension ClusterView {
-  func balancerRecord(at address: IPAddress) -> BalancerRecord? {
-    self[.balancer("\(address)")].flatMap { BalancerRecord($0.json) }
+  func balancerRecord(at address: IPAddress) -> LoadBalancerAddressRecord? {
+    self[.balancer("\(address)")].flatMap { LoadBalancerAddressRecord($0.json) }
   }
 }
 

@@ -102,16 +102,16 @@ struct PoolAddressAssignment {
   /// Creates the record for an address, with a recent store revision as its `term`. Each increment
   /// of a term needs a write, so this is higher than the term of any earlier record that a node may
   /// still use.
-  private func newRecord(_ address: IPAddress) -> BalancerRecord {
+  private func newRecord(_ address: IPAddress) -> LoadBalancerAddressRecord {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)
-    var record = BalancerRecord(service: service.name, term: revision)
+    var record = LoadBalancerAddressRecord(service: service.name, term: revision)
     record.selectNodes(
       address, among: AddressAnnouncerPlanner.eligibleNodes(to: address, of: service, in: view))
     return record
   }
 
-  private func readyCondition(of records: [(address: IPAddress, record: BalancerRecord)])
+  private func readyCondition(of records: [(address: IPAddress, record: LoadBalancerAddressRecord)])
     -> Condition
   {
     let unreachable = records.first {

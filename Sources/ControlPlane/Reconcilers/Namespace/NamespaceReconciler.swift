@@ -64,7 +64,7 @@ public struct NamespaceReconciler: Reconciler {
         // Earlier releases left unreadable objects behind when they deleted a namespace.
         return ReconcilePlan(
           view.unreadableObjects(in: key.name).map {
-            Step([.remove($0)], guards: [.absent(.object(key))])
+            WriteStep([.remove($0)], guards: [.absent(.object(key))])
           })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
@@ -73,8 +73,8 @@ public struct NamespaceReconciler: Reconciler {
     }
   }
 
-  private static func createNamespaceStep(_ name: String) -> Step {
-    Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
+  private static func createNamespaceStep(_ name: String) -> WriteStep {
+    WriteStep([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
   // MARK: - Deletion
@@ -108,19 +108,19 @@ public struct NamespaceReconciler: Reconciler {
 
   /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
   /// deleted before it (Kubernetes' OrderedNamespaceDeletion).
-  private func contentDeletionSteps(_ name: String, in view: ClusterView) -> [Step] {
+  private func contentDeletionSteps(_ name: String, in view: ClusterView) -> [WriteStep] {
     let pods = view.objects(.pod, in: name)
     // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
     let unreadable = view.unreadableObjects(pods.isEmpty ? nil : .pod, in: name)
     guard unreadable.isEmpty else {
-      return unreadable.prefix(Self.deletionsPerPlanMax).map { Step([.remove($0)]) }
+      return unreadable.prefix(Self.deletionsPerPlanMax).map { WriteStep([.remove($0)]) }
     }
     let kinds = pods.isEmpty ? containedKinds(view).filter { $0 != .pod } : [.pod]
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {
         if steps.count == Self.deletionsPerPlanMax { return steps }
-        steps.append(Step([.delete(object)]))
+        steps.append(WriteStep([.delete(object)]))
       }
     }
     return steps
@@ -128,14 +128,14 @@ public struct NamespaceReconciler: Reconciler {
 
   /// Removes this reconciler's finalizer. The registry deletes the namespace with its last
   /// finalizer. Returns nil if only other finalizers remain.
-  private static func finalizeStep(_ namespace: StoredObject) -> Step? {
+  private static func finalizeStep(_ namespace: StoredObject) -> WriteStep? {
     var updated = CoreV1.Namespace(namespace)
     let finalizers = updated.spec.finalizers
     guard finalizers.contains(finalizer) else {
       let isHeld = !finalizers.isEmpty || !namespace.meta.finalizers.isEmpty
-      return isHeld ? nil : Step([.delete(namespace)])
+      return isHeld ? nil : WriteStep([.delete(namespace)])
     }
     updated.spec.finalizers = finalizers.filter { $0 != finalizer }
-    return Step([.update(from: namespace, to: updated.json)])
+    return WriteStep([.update(from: namespace, to: updated.json)])
   }
 }

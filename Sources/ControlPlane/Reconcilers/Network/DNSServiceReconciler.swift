@@ -48,6 +48,6 @@ public struct DNSServiceReconciler: Reconciler {
     service.spec.ports = [("dns", "UDP"), ("dns-tcp", "TCP")].map { name, transport in
       CoreV1.ServicePort { ($0.name, $0.port, $0.protocol) = (name, 53, transport) }
     }
-    return .writing(.create(.service, service.json))
+    return .singleWrite(.create(.service, service.json))
   }
 }

@@ -71,7 +71,7 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   // MARK: - Records
 
-  private static func policyKey(of object: StoredObject) -> PolicyKey? {
+  private static func policyKey(of object: StoredObject) -> NetworkPolicyKey? {
     if case .policy(let key) = object.key { return key }
     guard let key = object.objectKey else { return nil }
     if key.kind == .pod { return .pod(namespace: key.namespace, name: key.name) }
@@ -79,7 +79,9 @@ public struct NetworkPolicyReconciler: Reconciler {
     return key.kind == .networkPolicy ? .policy(namespace: key.namespace, name: key.name) : nil
   }
 
-  private static func hasPublishedPolicy(in view: ClusterView, besides other: PolicyKey? = nil)
+  private static func hasPublishedPolicy(
+    in view: ClusterView, besides other: NetworkPolicyKey? = nil
+  )
     -> Bool
   {
     view.contains(.networkPolicy) {
@@ -88,7 +90,9 @@ public struct NetworkPolicyReconciler: Reconciler {
       || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
-  private static func recordUpdateSteps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
+  private static func recordUpdateSteps(for keys: [NetworkPolicyKey], in view: ClusterView)
+    -> [WriteStep]
+  {
     let arePolicies = keys.contains(where: \.isPolicy)
     let enforcementWarning = arePolicies ? Self.enforcementWarning(in: view) : nil
     let intents = keys.compactMap { key -> WriteIntent? in
@@ -102,14 +106,14 @@ public struct NetworkPolicyReconciler: Reconciler {
     }
     // A policy may be large and may need an Event, so each has its own step.
     if arePolicies {
-      return intents.map { Step([$0], event: enforcementWarningEvent($0, in: view)) }
+      return intents.map { WriteStep([$0], event: enforcementWarningEvent($0, in: view)) }
     }
     return stride(from: 0, to: intents.count, by: intentsMax).map {
-      Step(Array(intents[$0...].prefix(intentsMax)))
+      WriteStep(Array(intents[$0...].prefix(intentsMax)))
     }
   }
 
-  private static func desiredRecord(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
+  private static func desiredRecord(at key: NetworkPolicyKey, in view: ClusterView) -> JSONObject? {
     if view.count(of: .networkPolicy) == 0, view.unreadableObjects(.networkPolicy).isEmpty {
       return nil
     }
@@ -169,6 +173,6 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 }
 
-extension PolicyKey {
+extension NetworkPolicyKey {
   fileprivate var isPolicy: Bool { if case .policy = self { true } else { false } }
 }

@@ -43,17 +43,17 @@ public struct NetworkRecordReconciler: Reconciler {
       desired = .node(name, record)
     }
     guard let desired, desired.key == key, let value = desired.value else {
-      return existing.map { ReconcilePlan.writing(.remove($0)) } ?? .nothing
+      return existing.map { ReconcilePlan.singleWrite(.remove($0)) } ?? .nothing
     }
     guard value != existing?.value else { return .nothing }
-    return .writing(.putRecord(key, value, from: existing))
+    return .singleWrite(.putRecord(key, value, from: existing))
   }
 
   private static func networkRecord(of object: StoredObject) -> NetworkChange? {
     object.objectKey.flatMap { NetworkChange(kind: $0.kind.name, object: object.json) }
   }
 
-  private static func sourceObjectKey(of key: NetworkKey) -> ObjectKey {
+  private static func sourceObjectKey(of key: NetworkRecordKey) -> ObjectKey {
     switch key {
     case .service(let service):
       ObjectKey(.service, namespace: service.namespace, name: service.name)

@@ -43,16 +43,16 @@ public struct NodeLeaseReconciler: Reconciler {
       let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeaseNamespace)],
       !namespace.meta.isBeingDeleted
     else { return .nothing }
-    let guards: [Guard] = [.exists(node), .exists(heartbeat)]
+    let guards: [StepPrecondition] = [.exists(node), .exists(heartbeat)]
     guard let lease = view[NodeLiveness.leaseKey(of: key.name)] else {
-      return .writing(.create(.lease, Self.makeLease(of: node)), guards: guards)
+      return .singleWrite(.create(.lease, Self.makeLease(of: node)), guards: guards)
     }
     // Remove `renewTime`. A client that reads the Lease and writes it back also stores the time
     // that the API server filled in.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil
-    return .writing(.update(from: lease, to: updated.json), guards: guards)
+    return .singleWrite(.update(from: lease, to: updated.json), guards: guards)
   }
 
   private static func makeLease(of node: StoredObject) -> JSONObject {

@@ -29,7 +29,7 @@ public struct NodeLifecycleReconciler: Reconciler {
     guard let key = (new ?? old)?.key else { return [] }
     switch key {
     case .object(let object) where object.kind == .node:
-      return [.object(object)] + Self.nodesAffectedByThreshold(view)
+      return [.object(object)] + Self.nodesAffectedByUnhealthyThreshold(view)
     case .object(let object) where object.kind == .pod:
       return Self.unhealthyNodeKeys(of: new, in: view)
     case .object(let object)
@@ -43,7 +43,7 @@ public struct NodeLifecycleReconciler: Reconciler {
       let own = WorkKey.object(Self.nodeKey(of: node))
       // Only the creation or deletion of a key affects other nodes. Reports change often.
       guard old == nil || new == nil else { return [own] }
-      return [own] + Self.nodesAffectedByThreshold(view).filter { $0 != own }
+      return [own] + Self.nodesAffectedByUnhealthyThreshold(view).filter { $0 != own }
     case .actualPod(let node, _):
       // The reports of deleted nodes must be removed.
       return view[Self.nodeKey(of: node)] == nil ? [.object(Self.nodeKey(of: node))] : []
@@ -56,8 +56,8 @@ public struct NodeLifecycleReconciler: Reconciler {
 
   /// Returns the unresponsive nodes if a single change may have moved their percentage across
   /// `unhealthyThresholdPercent`, because their taints depend on it.
-  private static func nodesAffectedByThreshold(_ view: ClusterView) -> [WorkKey] {
-    guard abs(unresponsiveNodesOverThreshold(view)) <= 100 else { return [] }
+  private static func nodesAffectedByUnhealthyThreshold(_ view: ClusterView) -> [WorkKey] {
+    guard abs(excessOverUnhealthyThreshold(view)) <= 100 else { return [] }
     return view.unresponsiveNodes.sorted().map { .object(nodeKey(of: $0)) }
   }
 
@@ -81,20 +81,20 @@ public struct NodeLifecycleReconciler: Reconciler {
     let report = view[.actualNode(key.name)]
     let heartbeat = view[.heartbeat(key.name)]
     guard let node = view[key] else {
-      guard let heartbeat else { return Self.planReportRemoval(key, in: view) }
+      guard let heartbeat else { return Self.planNodeReportRemoval(key, in: view) }
       guard let report, Self.requestsRegistration(report) else { return .nothing }
       return Self.planRegistration(key, report, heartbeat)
     }
     let session = NodeLiveness(of: node, key.name, in: view, now: context.now)
     let sync = NodeObjectUpdate(
       node: node, report: report, liveness: session,
-      isDisrupted: Self.unresponsiveNodesOverThreshold(view) > 0, now: context.now)
+      isDisrupted: Self.excessOverUnhealthyThreshold(view) > 0, now: context.now)
     // Remove a stale taint first. If the status changed first, a new outage would keep the old
     // taint's time and evict pods too early.
     if sync.hasStaleTaint, let step = sync.taintsStep { return ReconcilePlan([step]) }
     // A plan writes the Node once, because each step depends on the result of the previous one.
     let step = sync.statusStep ?? sync.labelsStep ?? sync.taintsStep ?? sync.podRangeStep
-    if let step = step ?? ProxyCondition(of: node, in: view, now: context.now).step {
+    if let step = step ?? ServiceProxyReadyCondition(of: node, in: view, now: context.now).step {
       return ReconcilePlan([step])
     }
     let eviction = TaintEviction(
@@ -110,7 +110,7 @@ public struct NodeLifecycleReconciler: Reconciler {
 
   /// Returns how far the number of unresponsive nodes exceeds `unhealthyThresholdPercent`, in
   /// hundredths of a node.
-  private static func unresponsiveNodesOverThreshold(_ view: ClusterView) -> Int {
+  private static func excessOverUnhealthyThreshold(_ view: ClusterView) -> Int {
     view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }
 
@@ -133,16 +133,18 @@ public struct NodeLifecycleReconciler: Reconciler {
     NodeObjectUpdate.setPodRanges(of: &node.spec, reportedBy: report)
     // As with NodeRestriction, a node can set its taints only when its Node is created.
     node.spec.taints = reported.spec.taints
-    return .writing(.create(.node, node.json), guards: [.unchanged(report), .exists(heartbeat)])
+    return .singleWrite(
+      .create(.node, node.json), guards: [.unchanged(report), .exists(heartbeat)])
   }
 
   /// Removes the reports of a Node that was deleted while its agent is unresponsive. If the agent
   /// returns, it reports again.
-  private static func planReportRemoval(_ key: ObjectKey, in view: ClusterView) -> ReconcilePlan {
-    let guards: [Guard] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
-    let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
+  private static func planNodeReportRemoval(_ key: ObjectKey, in view: ClusterView) -> ReconcilePlan
+  {
+    let guards: [StepPrecondition] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
+    let steps = view.entries(ofNode: key.name).compactMap { entry -> WriteStep? in
       switch entry.key {
-      case .actualNode, .actualPod: Step([.remove(entry)], guards: guards)
+      case .actualNode, .actualPod: WriteStep([.remove(entry)], guards: guards)
       default: nil
       }
     }

@@ -81,14 +81,15 @@ struct NodeLiveness {
   }
 
   /// Guards that the node is still responsive, or still unresponsive, when a step is committed.
-  var guards: [Guard] {
+  var guards: [StepPrecondition] {
     switch source {
-    case .agent(let heartbeat): [heartbeat.map(Guard.exists) ?? .absent(.heartbeat(name))]
+    case .agent(let heartbeat):
+      [heartbeat.map(StepPrecondition.exists) ?? .absent(.heartbeat(name))]
     case .kubelet(let lease, _, _):
       if isResponsive {
         []
       } else {
-        [lease.map(Guard.unchanged) ?? .absent(.object(Self.leaseKey(of: name)))]
+        [lease.map(StepPrecondition.unchanged) ?? .absent(.object(Self.leaseKey(of: name)))]
       }
     }
   }

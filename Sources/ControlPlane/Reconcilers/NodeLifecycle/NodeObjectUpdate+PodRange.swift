@@ -16,7 +16,7 @@ extension NodeObjectUpdate {
 
   /// The step that copies the agent's pod CIDRs to the Node, or nil if they match. `podCIDRs` is
   /// immutable once set, so later changes go into an annotation.
-  var podRangeStep: Step? {
+  var podRangeStep: WriteStep? {
     guard let report else { return nil }
     let ranges = Self.podRanges(of: report)
     guard !ranges.isEmpty, ranges != Self.podRanges(of: node) else { return nil }
@@ -26,6 +26,6 @@ extension NodeObjectUpdate {
     } else {
       changed.metadata.annotations[NodeRecord.podRangeAnnotation] = ranges.joined(separator: ",")
     }
-    return Step([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
+    return WriteStep([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
   }
 }

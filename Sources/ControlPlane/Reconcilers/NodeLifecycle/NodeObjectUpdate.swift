@@ -21,7 +21,7 @@ struct NodeObjectUpdate {
   /// The step that updates the status, or nil if it is up to date. Fields of other writers are
   /// preserved: a kubelet maintains its own status, and an agent's report is merged into the
   /// existing one.
-  var statusStep: Step? {
+  var statusStep: WriteStep? {
     if liveness.isResponsive, report == nil { return nil }
     var changed = CoreV1.Node(node)
     if liveness.isResponsive {
@@ -31,8 +31,8 @@ struct NodeObjectUpdate {
     let conditions = liveness.isResponsive ? reportedConditions : unknownConditions
     changed.status.conditions = conditions
     guard !node.isEquivalent(to: changed.json) else { return nil }
-    let guards = liveness.guards + (report.map { [Guard.unchanged($0)] } ?? [])
-    return Step(
+    let guards = liveness.guards + (report.map { [StepPrecondition.unchanged($0)] } ?? [])
+    return WriteStep(
       [.updateStatus(from: node, to: changed.json)], guards: guards,
       event: conditionChangeEvent(conditions))
   }
@@ -88,13 +88,13 @@ struct NodeObjectUpdate {
 
   /// The step that adds default labels that an earlier version did not set, or nil if none are
   /// missing.
-  var labelsStep: Step? {
+  var labelsStep: WriteStep? {
     guard let report else { return nil }
     let missing = Self.defaultLabels(name, report).filter { node.meta.labels[$0.key] == nil }
     guard !missing.isEmpty else { return nil }
     var changed = CoreV1.Node(node)
     changed.metadata.labels.merge(missing)
-    return Step([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
+    return WriteStep([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
   }
 
   // MARK: - Conditions
@@ -198,7 +198,7 @@ struct NodeObjectUpdate {
     return info.taints.contains { $0.effect == .noExecute && Self.ownKeys.contains($0.key) }
   }
 
-  var taintsStep: Step? {
+  var taintsStep: WriteStep? {
     var changed = CoreV1.Node(node)
     let current = changed.spec.taints
     var missing = desiredTaints
@@ -218,7 +218,7 @@ struct NodeObjectUpdate {
     taints += missing.map(\.view)
     guard taints != current else { return nil }
     changed.spec.taints = taints
-    return Step([.update(from: node, to: changed.json)], guards: liveness.guards)
+    return WriteStep([.update(from: node, to: changed.json)], guards: liveness.guards)
   }
 
   /// The current time, rounded up to the whole seconds that are stored, so that no pod is evicted

@@ -69,26 +69,26 @@ struct TaintEviction {
 
   /// Guards that the Node is unchanged and still unresponsive, so that a recovered node keeps its
   /// pods.
-  private var guards: [Guard] {
+  private var guards: [StepPrecondition] {
     [.unchanged(node)] + (isUnresponsive ? liveness.guards : [])
   }
 
-  private func evictionStep(_ pod: StoredObject) -> Step {
+  private func evictionStep(_ pod: StoredObject) -> WriteStep {
     var options = DeleteOptions()
     options.disruption = PodDisruptionReason(
       reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
-    return Step(
+    return WriteStep(
       [.delete(pod, options)], guards: guards,
       event: .normal(pod, "TaintManagerEviction", "Marking for deletion Pod \(pod.qualifiedName)"))
   }
 
-  private func markNotReadyStep(_ pod: StoredObject) -> Step {
+  private func markNotReadyStep(_ pod: StoredObject) -> WriteStep {
     var changed = CoreV1.Pod(pod)
     if var ready = changed.status.conditions["Ready"] {
       (ready.status, ready.lastTransitionTime) = ("False", now)
       changed.status.conditions.replace(ready)
     }
-    return Step(
+    return WriteStep(
       [.updateStatus(from: pod, to: changed.json)], guards: liveness.guards,
       event: .warning(pod, "NodeNotReady", "Node is not ready"))
   }

@@ -103,9 +103,9 @@ public struct PodGarbageCollector: Reconciler {
   private func planOrphanDeletion(
     _ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime
   ) -> ReconcilePlan {
-    let guards: [Guard] = [
+    let guards: [StepPrecondition] = [
       .absent(.object(ObjectKey(.node, name: node))),
-      view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),
+      view[.actualNode(node)].map(StepPrecondition.unchanged) ?? .absent(.actualNode(node)),
     ]
     guard let since = Self.disruptionTargetCondition(pod)?.lastTransitionTime else {
       return ReconcilePlan([Self.setDisruptionTargetStep(pod, true, now, guards)])
@@ -120,18 +120,22 @@ public struct PodGarbageCollector: Reconciler {
 
   /// Force-deletes a pod. If finalizers retain it, it is marked as failed, because their owners,
   /// such as a Job, wait for a terminal phase that no node will report.
-  private static func planForceDeletion(_ pod: StoredObject, _ guards: [Guard]) -> ReconcilePlan {
+  private static func planForceDeletion(_ pod: StoredObject, _ guards: [StepPrecondition])
+    -> ReconcilePlan
+  {
     guard pod.meta.isBeingDeleted, !pod.meta.finalizers.isEmpty else {
       return ReconcilePlan([forceDeleteStep(pod, guards)])
     }
     guard pod.pod?.isTerminal == false else { return .nothing }
     var failed = CoreV1.Pod(pod)
     failed.status.phase = "Failed"
-    return .writing(.updateStatus(from: pod, to: failed.json), guards: guards)
+    return .singleWrite(.updateStatus(from: pod, to: failed.json), guards: guards)
   }
 
-  private static func forceDeleteStep(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
-    Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))], guards: guards)
+  private static func forceDeleteStep(_ pod: StoredObject, _ guards: [StepPrecondition] = [])
+    -> WriteStep
+  {
+    WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))], guards: guards)
   }
 
   // MARK: - DisruptionTarget condition
@@ -150,15 +154,15 @@ public struct PodGarbageCollector: Reconciler {
   }
 
   private static func setDisruptionTargetStep(
-    _ pod: StoredObject, _ isMarked: Bool, _ now: WallTime, _ guards: [Guard]
-  ) -> Step {
+    _ pod: StoredObject, _ isMarked: Bool, _ now: WallTime, _ guards: [StepPrecondition]
+  ) -> WriteStep {
     var changed = CoreV1.Pod(pod)
     changed.status.conditions.remove(markType)
     if isMarked {
       changed.status.conditions.set(
         Condition(markType, "True", markReason, "PodGC: node no longer exists"), at: now)
     }
-    return Step([.updateStatus(from: pod, to: changed.json)], guards: guards)
+    return WriteStep([.updateStatus(from: pod, to: changed.json)], guards: guards)
   }
 
   // MARK: - Terminated pods

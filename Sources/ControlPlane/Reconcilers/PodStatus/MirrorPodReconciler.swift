@@ -59,7 +59,7 @@ public struct MirrorPodReconciler: Reconciler {
     let report = view[reportKey]
     // An invalid report does not mean that the static pod was removed.
     if report?.json["failure"] != nil { return .nothing }
-    let reportGuards = [report.map(Guard.unchanged) ?? .absent(reportKey)]
+    let reportGuards = [report.map(StepPrecondition.unchanged) ?? .absent(reportKey)]
     let manifest = report?.json["staticPod"]?.object.map { CoreV1.Pod($0) }
     guard let mirror = view.pods(onNode: node).first(where: { Self.staticPodUID(of: $0) == uid })
     else {
@@ -68,14 +68,16 @@ public struct MirrorPodReconciler: Reconciler {
     }
     guard let report, manifest != nil, !mirror.meta.isBeingDeleted else {
       if mirror.meta.isBeingDeleted, !mirror.meta.finalizers.isEmpty { return .nothing }
-      return .writing(.delete(mirror, DeleteOptions(gracePeriodSeconds: 0)), guards: reportGuards)
+      return .singleWrite(
+        .delete(mirror, DeleteOptions(gracePeriodSeconds: 0)), guards: reportGuards)
     }
     return PodStatusReconciler.planStatusMerge(
       report, into: mirror, on: node, in: view, now: context.now)
   }
 
   private static func planCreation(
-    _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [Guard], in view: ClusterView
+    _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [StepPrecondition],
+    in view: ClusterView
   ) -> ReconcilePlan {
     let (name, namespace) = (manifest.metadata.name, manifest.metadata.namespace)
     guard name.hasSuffix(bytes: "-" + node),
@@ -100,7 +102,7 @@ public struct MirrorPodReconciler: Reconciler {
     pod.spec = manifest.spec
     pod.spec.nodeName = node
     pod.spec.tolerations.append(.init { ($0.operator, $0.effect) = ("Exists", "NoExecute") })
-    return .writing(.create(.pod, pod.json), guards: guards)
+    return .singleWrite(.create(.pod, pod.json), guards: guards)
   }
 
   /// Whether a spec refers to no API objects. A node may read the objects that its pods refer to,

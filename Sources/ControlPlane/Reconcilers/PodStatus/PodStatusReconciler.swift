@@ -45,9 +45,11 @@ public struct PodStatusReconciler: Reconciler {
       let report = view[reportKey], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
       pod.pod?.node == node, let desired = view[.desiredPod(node: node, uid: uid)]
     else { return .nothing }
-    if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, Self.hasStopped(report, desired) {
+    if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty,
+      Self.hasPodFullyTerminated(report, desired)
+    {
       let removal = WriteIntent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
-      return .writing(removal, guards: [.unchanged(report)])
+      return .singleWrite(removal, guards: [.unchanged(report)])
     }
     let isCurrent =
       pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
@@ -80,15 +82,16 @@ public struct PodStatusReconciler: Reconciler {
     }
     let (status, event) = PodFailureEvents(pod: pod, status: merged).nextWrite
     updated.status = status
-    let guards: [Guard] = [
-      .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
+    let guards: [StepPrecondition] = [
+      .unchanged(report), view[heartbeat].map(StepPrecondition.unchanged) ?? .absent(heartbeat),
     ]
-    return .writing(.updateStatus(from: pod, to: updated.json), guards: guards, event: event)
+    return .singleWrite(.updateStatus(from: pod, to: updated.json), guards: guards, event: event)
   }
 
   /// Whether the node has processed the deletion, and no container is running and no volume is
   /// mounted. A driver must not delete a volume that is still mounted.
-  private static func hasStopped(_ report: StoredObject, _ desired: StoredObject) -> Bool {
+  private static func hasPodFullyTerminated(_ report: StoredObject, _ desired: StoredObject) -> Bool
+  {
     guard desired.meta.isBeingDeleted, report.pod?.isTerminal == true,
       report.json["hasMounts"] != true,
       let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision

@@ -23,6 +23,6 @@ public struct SystemPriorityClassReconciler: Reconciler {
       view[ObjectKey(.priorityClass, name: $0.name)] == nil
     }
     return ReconcilePlan(
-      missing.map { Step([.create(.priorityClass, $0.json)]) }, order: .independent)
+      missing.map { WriteStep([.create(.priorityClass, $0.json)]) }, order: .independent)
   }
 }

@@ -53,7 +53,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     var pause: Duration?
     if missing > 0 {
       let all = view.controlledObjects(.pod, by: set)
-      let end = ReplacementBackoff.earliestCreationTime(
+      let end = FailedPodReplacementBackoff.earliestCreationTime(
         after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.cappedDelay(until: $0) }
     }
@@ -79,7 +79,7 @@ public struct ReplicaSetReconciler: WorkloadController {
 
   /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)

@@ -12,7 +12,7 @@ struct ReplicaSetSpec {
     guard let selector = LabelSelector(ofWorkload: set) else { return nil }
     let spec = AppsV1.ReplicaSet(set).spec
     self.selector = selector
-    template = ConfigurationPins.substitutingPinnedCopies(spec.template)
+    template = PinnedConfigCopies.substitutingPinnedCopies(spec.template)
     replicas = spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, spec.minReadySeconds)
   }

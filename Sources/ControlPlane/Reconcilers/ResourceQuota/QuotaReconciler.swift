@@ -83,6 +83,6 @@ public struct QuotaReconciler: Reconciler {
     guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
       return .nothing
     }
-    return .writing(.updateStatus(from: quota, to: counted))
+    return .singleWrite(.updateStatus(from: quota, to: counted))
   }
 }

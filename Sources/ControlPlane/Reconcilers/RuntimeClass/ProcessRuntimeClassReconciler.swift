@@ -25,6 +25,6 @@ public struct ProcessRuntimeClassReconciler: Reconciler {
     let runtimeClass = NodeV1.RuntimeClass {
       ($0.metadata.name, $0.handler) = (Self.key.name, "process")
     }
-    return .writing(.create(.runtimeClass, runtimeClass.json))
+    return .singleWrite(.create(.runtimeClass, runtimeClass.json))
   }
 }

@@ -6,7 +6,7 @@ import Objects
 struct PodSchedulingSignature: Hashable {
   let requirements: PodRequirements
   let podClass: PodEquivalenceClass
-  let siblings: SiblingGroup?
+  let siblings: DefaultSpreadGroup?
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
   let mayPreempt: Bool

@@ -45,8 +45,8 @@ public struct Scheduler: Reconciler {
     return changes.isEmpty ? [] : [.everything]
   }
 
-  public func makeIndex(of view: ClusterView) -> (any ViewIndex)? {
-    SchedulerIndex(for: self, of: view)
+  public func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)? {
+    SchedulerState(for: self, of: view)
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
@@ -54,7 +54,7 @@ public struct Scheduler: Reconciler {
   {
     guard key == .everything else { return .nothing }
     let hasIndex = context.index != nil
-    var index = context.index.take() as? SchedulerIndex ?? SchedulerIndex(for: self, of: view)
+    var index = context.index.take() as? SchedulerState ?? SchedulerState(for: self, of: view)
     let plan = index.plan(in: view, context: &context)
     if hasIndex { context.index = index }
     return plan

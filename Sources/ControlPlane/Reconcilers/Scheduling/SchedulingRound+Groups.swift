@@ -4,26 +4,26 @@ import ReconcilerKit
 /// Gang scheduling: pods that are scheduled together or not at all.
 extension SchedulingRound {
   enum GroupPlacement {
-    case steps([Step])
-    case unschedulable(UnschedulableVerdict)
+    case steps([WriteStep])
+    case unschedulable(UnschedulableDiagnosis)
   }
 
   /// Schedules the waiting pods of a group. No pod is bound until enough of them can be, and
   /// nothing is preempted unless that lets enough of them fit.
   mutating func schedule(_ pods: [StoredObject], of group: PodGroup) -> GroupPlacement {
     if let validationError = group.validationError {
-      return .unschedulable(groupVerdict(validationError))
+      return .unschedulable(unschedulableGroupDiagnosis(validationError))
     }
     let placed = snapshot.groups[group.name] ?? 0
     let (missing, title) = (group.minimum - placed, "pod group \(group.name.text)")
     guard Int64(pods.count) >= missing else {
       let text = "\(title) needs \(group.minimum) pods but has only \(placed + Int64(pods.count))"
-      return .unschedulable(groupVerdict(text))
+      return .unschedulable(unschedulableGroupDiagnosis(text))
     }
     let before = checkpoint
-    var (placements, failure) = ([(pod: StoredObject, Placement)](), UnschedulableVerdict?.none)
-    var failedSignatures: [PodSchedulingSignature: UnschedulableVerdict] = [:]
-    var reportSteps: [Step] = []
+    var (placements, failure) = ([(pod: StoredObject, Placement)](), UnschedulableDiagnosis?.none)
+    var failedSignatures: [PodSchedulingSignature: UnschedulableDiagnosis] = [:]
+    var reportSteps: [WriteStep] = []
     for pod in pods {
       let signature = PodSchedulingSignature(pod)
       endReservation(of: pod.key)
@@ -33,7 +33,7 @@ extension SchedulingRound {
         (failure, failedSignatures[signature]) = (failure ?? verdict, verdict)
         // The pod's bucket may stay active for a long time, so clear its nomination now to release
         // the reserved capacity.
-        let report = UnschedulableReport(pod: pod, verdict: verdict, now: context.now)
+        let report = UnschedulableStatusUpdate(pod: pod, verdict: verdict, now: context.now)
         if pod.nominatedNode != nil, let step = report.step { reportSteps.append(step) }
       } else {
         placements.append((pod, placement))
@@ -43,10 +43,11 @@ extension SchedulingRound {
       undo(to: before)
       let text =
         "\(title) needs \(missing) pods scheduled together, but only \(placements.count) fit"
-      return .unschedulable(missing > 0 ? failure.prefaced(by: text) : failure)
+      return .unschedulable(missing > 0 ? failure.withMessagePrefixed(by: text) : failure)
     }
     let ready = placements.count { if case .node = $1 { true } else { false } }
-    let waiting = groupVerdict("\(title) is waiting until enough of its pods can start")
+    let waiting = unschedulableGroupDiagnosis(
+      "\(title) is waiting until enough of its pods can start")
     return .steps(
       reportSteps
         + placements.flatMap { pod, placement in
@@ -57,7 +58,7 @@ extension SchedulingRound {
         })
   }
 
-  private func groupVerdict(_ text: String) -> UnschedulableVerdict {
-    UnschedulableVerdict(text, by: "Coscheduling", nodes: snapshot.nodes.count)
+  private func unschedulableGroupDiagnosis(_ text: String) -> UnschedulableDiagnosis {
+    UnschedulableDiagnosis(text, by: "Coscheduling", nodes: snapshot.nodes.count)
   }
 }

@@ -4,7 +4,7 @@ import ReconcilerKit
 extension SchedulingRound {
   /// A preempting pod is nominated first, and its victims are evicted in a later plan. The capacity
   /// is thus reserved before it is freed, even across a scheduler failover.
-  mutating func placementSteps(for pod: StoredObject, _ placement: Placement) -> [Step] {
+  mutating func placementSteps(for pod: StoredObject, _ placement: Placement) -> [WriteStep] {
     switch placement {
     case .node(let nodeIndex, let guards):
       [bindStep(pod, to: snapshot.nodes[nodeIndex], guards: guards)]
@@ -16,25 +16,27 @@ extension SchedulingRound {
     }
   }
 
-  func nominationSteps(of pod: StoredObject, at nodeIndex: Int, _ verdict: UnschedulableVerdict)
-    -> [Step]
+  func nominationSteps(of pod: StoredObject, at nodeIndex: Int, _ verdict: UnschedulableDiagnosis)
+    -> [WriteStep]
   {
     let node = snapshot.nodes[nodeIndex].name
     guard pod.nominatedNode != node else { return [] }
-    let report = UnschedulableReport(
+    let report = UnschedulableStatusUpdate(
       pod: pod, verdict: verdict, nominatedNode: node, now: context.now)
     return report.step.map { [$0] } ?? []
   }
 
-  private func bindStep(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
-    Step(
+  private func bindStep(_ pod: StoredObject, to node: NodeState, guards: [StepPrecondition])
+    -> WriteStep
+  {
+    WriteStep(
       [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)] + guards,
       event: .normal(pod, "Scheduled", "Successfully assigned \(pod.qualifiedName) to \(node.name)")
     )
   }
 
   private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.NodeAndVictims)
-    -> [Step]
+    -> [WriteStep]
   {
     let node = snapshot.nodes[choice.nodeIndex]
     var options = DeleteOptions()

@@ -6,7 +6,7 @@ import ReconcilerKit
 /// next.
 struct SchedulingRound {
   var snapshot = SchedulerSnapshot()
-  var search = NodeSearch()
+  var search = BestNodeSearch()
   var deviceBackoff = DeviceSearchBackoff()
   private(set) var assumedPods: [AssumedPod] = []
   /// The node index of each nominated pod that has not been scheduled yet, and whose capacity is
@@ -30,12 +30,12 @@ struct SchedulingRound {
   }
 
   enum Placement {
-    case node(Int, guards: [Guard])
+    case node(Int, guards: [StepPrecondition])
     /// The pod is scheduled again after these writes to its claims.
-    case awaitsClaims([Step])
-    /// The `UnschedulableVerdict` is nil if the pod is already nominated for that node.
-    case preempting(Preemption.NodeAndVictims, UnschedulableVerdict?)
-    case unschedulable(UnschedulableVerdict)
+    case awaitsClaims([WriteStep])
+    /// The `UnschedulableDiagnosis` is nil if the pod is already nominated for that node.
+    case preempting(Preemption.NodeAndVictims, UnschedulableDiagnosis?)
+    case unschedulable(UnschedulableDiagnosis)
   }
 
   struct Checkpoint {
@@ -85,7 +85,7 @@ struct SchedulingRound {
   /// Filters and scores the nodes, and picks randomly among the best. If none is feasible, tries
   /// preemption.
   mutating func schedule(_ pod: StoredObject, as signature: PodSchedulingSignature) -> Placement {
-    view.beginProcessing(.key(pod.key))
+    view.recordKeyForCrashReport(.key(pod.key))
     endReservation(of: pod.key)
     let placement = decidePlacement(pod, signature)
     if case .preempting(let choice, _) = placement {
@@ -104,14 +104,16 @@ struct SchedulingRound {
     var filters = makeNodeFilters(signature)
     var plugin = "VolumeBinding"
     let budget = DeviceSearchBudget()
-    defer { deviceBackoff.charge(budget.usedReserve, to: pod.meta.namespace, now: context.now) }
+    defer {
+      deviceBackoff.chargeSearchCost(budget.usedReserve, to: pod.meta.namespace, now: context.now)
+    }
     do {
       filters.volumes = try volumes.makeVolumeFilter(for: pod)
       plugin = "DynamicResources"
       filters.devices = try devices.makeDeviceFilter(for: pod, budget: budget)
     } catch {
       return .unschedulable(
-        UnschedulableVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
+        UnschedulableDiagnosis(error.message, by: plugin, nodes: snapshot.nodes.count))
     }
     let profile = profiles[signature.scheduler] ?? SchedulerProfile()
     var random =
@@ -135,7 +137,7 @@ struct SchedulingRound {
     -> Placement
   {
     assume(AssignedPod(pod), at: nodeIndex)
-    var (steps, guards, isReady) = ([Step](), [Guard](), true)
+    var (steps, guards, isReady) = ([WriteStep](), [StepPrecondition](), true)
     if let claims = filters.volumes {
       steps = volumes.reserveVolumes(claims, on: snapshot.nodes[nodeIndex])
       (guards, isReady) = (claims.guards, claims.isReady)
@@ -170,12 +172,12 @@ struct SchedulingRound {
     var preemption = Preemption(for: signature, filters)
     if context.plantedBug.is(.equalsPreempted) { preemption.priorityLimit += 1 }
     if context.plantedBug.is(.budgetPreempted) { preemption.mayViolateBudgets = true }
-    let hasLowerPriorityPods = snapshot.hasPod(below: preemption.priorityLimit)
+    let hasLowerPriorityPods = snapshot.hasPodWithPriority(below: preemption.priorityLimit)
     guard profile.preempts, hasLowerPriorityPods || signature.nominatedNode != nil,
       !snapshot.nodes.isEmpty
-    else { return .unschedulable(UnschedulableVerdict(filters, snapshot)) }
+    else { return .unschedulable(UnschedulableDiagnosis(filters, snapshot)) }
     guard signature.mayPreempt else {
-      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: .notEligible))
+      return .unschedulable(UnschedulableDiagnosis(filters, snapshot, preemption: .notEligible))
     }
     let first = context.random.randomBelow(snapshot.nodes.count)
     switch preemption.chooseNodeAndVictims(
@@ -183,9 +185,9 @@ struct SchedulingRound {
     {
     case .success(let choice):
       let isNewNomination = snapshot.nodes[choice.nodeIndex].name != signature.nominatedNode
-      return .preempting(choice, isNewNomination ? UnschedulableVerdict(filters, snapshot) : nil)
+      return .preempting(choice, isNewNomination ? UnschedulableDiagnosis(filters, snapshot) : nil)
     case .failure(let failure):
-      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: failure))
+      return .unschedulable(UnschedulableDiagnosis(filters, snapshot, preemption: failure))
     }
   }
 }

@@ -64,6 +64,6 @@ public struct APIServiceReconciler: Reconciler {
       updated.spec = spec
       return .update(from: old, to: updated.json)
     }
-    return ReconcilePlan(intents.map { Step([$0]) }, order: .independent)
+    return ReconcilePlan(intents.map { WriteStep([$0]) }, order: .independent)
   }
 }

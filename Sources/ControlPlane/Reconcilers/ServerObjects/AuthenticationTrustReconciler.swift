@@ -38,7 +38,8 @@ public struct AuthenticationTrustReconciler: Reconciler {
     guard data != map.data, existing?.meta.isBeingDeleted != true else { return .nothing }
     map.data = data
     let object = map.json
-    return .writing(existing.map { .update(from: $0, to: object) } ?? .create(.configMap, object))
+    return .singleWrite(
+      existing.map { .update(from: $0, to: object) } ?? .create(.configMap, object))
   }
 
   /// Entries that others added are preserved.

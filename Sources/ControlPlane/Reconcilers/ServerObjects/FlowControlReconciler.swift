@@ -33,11 +33,11 @@ public struct FlowControlReconciler: Reconciler {
     case .everything:
       let missing = FlowControlDefaults.kubernetes.objects.filter { view[$0.key] == nil }
       return ReconcilePlan(
-        missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
+        missing.map { WriteStep([.create($0.key.kind, $0.object)]) }, order: .independent)
     case .key(.object(let key)):
       let desired = FlowControlDefaults.kubernetes[key]
       guard let existing = view[key] else {
-        return desired.map { ReconcilePlan.writing(.create(key.kind, $0)) } ?? .nothing
+        return desired.map { ReconcilePlan.singleWrite(.create(key.kind, $0)) } ?? .nothing
       }
       if let desired, let step = Self.restoreStep(of: existing, to: desired) {
         return ReconcilePlan([step])
@@ -50,7 +50,7 @@ public struct FlowControlReconciler: Reconciler {
 
   /// Returns the step that restores the default spec, or nil if the object is up to date or has
   /// opted out.
-  private static func restoreStep(of existing: StoredObject, to desired: JSONObject) -> Step? {
+  private static func restoreStep(of existing: StoredObject, to desired: JSONObject) -> WriteStep? {
     let isAutoUpdated: Bool
     switch existing.meta.annotations[FlowControlDefaults.autoupdateAnnotation] {
     case "true": isAutoUpdated = true
@@ -63,7 +63,7 @@ public struct FlowControlReconciler: Reconciler {
     else { return nil }
     var object = existing.json
     object["spec"] = desired["spec"]
-    return Step([.update(from: existing, to: object)])
+    return WriteStep([.update(from: existing, to: object)])
   }
 
   private static func priorityLevelName(of schema: StoredObject) -> String {
@@ -83,6 +83,6 @@ public struct FlowControlReconciler: Reconciler {
         "Dangling", exists ? "False" : "True", exists ? "Found" : "NotFound",
         text + (exists ? "and it exists" : "but there is no such object")), at: context.now)
     if updated.json == schema.json { return .nothing }
-    return .writing(.updateStatus(from: schema, to: updated.json))
+    return .singleWrite(.updateStatus(from: schema, to: updated.json))
   }
 }

@@ -64,7 +64,7 @@ public struct ServiceAddressReconciler: Reconciler {
     guard view.syncedRevision >= allocation.modRevision else {
       return .waiting(for: allocation.modRevision)
     }
-    return .writing(.remove(allocation), guards: [.absent(service)])
+    return .singleWrite(.remove(allocation), guards: [.absent(service)])
   }
 
   private static func missingServiceKey(of allocation: StoredObject, in view: ClusterView)
@@ -85,7 +85,7 @@ public struct ServiceAddressReconciler: Reconciler {
       let range = NetworkingV1.ServiceCIDR {
         ($0.metadata.name, $0.spec.cidrs) = (Self.range.name, networks)
       }
-      return .writing(.create(.serviceCIDR, range.json))
+      return .singleWrite(.create(.serviceCIDR, range.json))
     }
     guard !existing.meta.isBeingDeleted else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(existing)
@@ -93,7 +93,7 @@ public struct ServiceAddressReconciler: Reconciler {
     let listed = updated.spec.cidrs
     if !listed.isEmpty, listed.count < networks.count {
       updated.spec.cidrs += networks.dropFirst(listed.count)
-      return .writing(.update(from: existing, to: updated.json))
+      return .singleWrite(.update(from: existing, to: updated.json))
     }
     updated.status.conditions.set(
       .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
@@ -110,7 +110,7 @@ public struct ServiceAddressReconciler: Reconciler {
       guard let existing, existing.meta.labels[managerLabel] == manager,
         !existing.meta.isBeingDeleted
       else { return .nothing }
-      return .writing(.delete(existing), guards: [.absent(allocation)])
+      return .singleWrite(.delete(existing), guards: [.absent(allocation)])
     }
     let parent = NetworkingV1.ParentReference {
       $0.resource = "services"
@@ -124,11 +124,11 @@ public struct ServiceAddressReconciler: Reconciler {
         familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
       address.spec.parentRef = parent
-      return .writing(.create(.ipAddress, address.json), guards: [.exists(allocated)])
+      return .singleWrite(.create(.ipAddress, address.json), guards: [.exists(allocated)])
     }
     var updated = NetworkingV1.IPAddress(existing)
     guard updated.spec.parentRef != parent, !existing.meta.isBeingDeleted else { return .nothing }
     updated.spec.parentRef = parent
-    return .writing(.update(from: existing, to: updated.json), guards: [.exists(allocated)])
+    return .singleWrite(.update(from: existing, to: updated.json), guards: [.exists(allocated)])
   }
 }

@@ -36,12 +36,12 @@ public struct ServiceCIDRReconciler: Reconciler {
       }
       guard let address = Self.allocatedAddress(needing: object, in: view) else {
         return isProtected
-          ? ReconcilePlan.writing(.removingFinalizer(object, named: Self.finalizer)) : .nothing
+          ? ReconcilePlan.singleWrite(.removingFinalizer(object, named: Self.finalizer)) : .nothing
       }
       ready = Condition(
         "Ready", "False", "Terminating", "a Service still has the address \(address)")
     } else if !isProtected {
-      return .writing(.addingFinalizer(object, named: Self.finalizer))
+      return .singleWrite(.addingFinalizer(object, named: Self.finalizer))
     } else if !updated.status.conditions.isTrue("Ready"),
       let problem = Self.overlapMessage(with: object, in: view)
     {

@@ -13,17 +13,19 @@ public struct ServiceAccountReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.affectedNamespaceKeys(
+    RequiredNamespaceObject.affectedNamespaceKeys(
       of: .serviceAccount, named: "default", old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
-    guard let namespace = PerNamespaceObject.activeNamespace(key, in: view) else { return .nothing }
+    guard let namespace = RequiredNamespaceObject.activeNamespace(key, in: view) else {
+      return .nothing
+    }
     let account = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     guard view[account] == nil else { return .nothing }
-    return .writing(.create(.serviceAccount, account.emptyObject))
+    return .singleWrite(.create(.serviceAccount, account.emptyObject))
   }
 }
 
@@ -49,14 +51,15 @@ public struct RootCertificatePublisher: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.affectedNamespaceKeys(
+    RequiredNamespaceObject.affectedNamespaceKeys(
       of: .configMap, named: Self.configMapName, old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
-    guard !certificates.isEmpty, let namespace = PerNamespaceObject.activeNamespace(key, in: view)
+    guard !certificates.isEmpty,
+      let namespace = RequiredNamespaceObject.activeNamespace(key, in: view)
     else { return .nothing }
     let key = ObjectKey(.configMap, namespace: namespace, name: Self.configMapName)
     let old = view[key]
@@ -66,14 +69,14 @@ public struct RootCertificatePublisher: Reconciler {
       map.metadata.annotations[Self.descriptionAnnotation] = Self.descriptionText
     }
     let object = map.json
-    guard let old else { return .writing(.create(.configMap, object)) }
+    guard let old else { return .singleWrite(.create(.configMap, object)) }
     guard object != old.json, !old.meta.isBeingDeleted else { return .nothing }
-    return .writing(.update(from: old, to: object))
+    return .singleWrite(.update(from: old, to: object))
   }
 }
 
 /// Shared logic for objects that every namespace must have.
-private enum PerNamespaceObject {
+private enum RequiredNamespaceObject {
   static func affectedNamespaceKeys(
     of kind: Kind, named name: String, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {

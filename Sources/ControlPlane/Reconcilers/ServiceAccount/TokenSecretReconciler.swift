@@ -42,13 +42,13 @@ public struct TokenSecretReconciler: Reconciler {
     guard case .key(let key) = key, let secret = view[key], !secret.meta.isBeingDeleted,
       CoreV1.Secret(secret).type == SecretTokenClaims.secretType
     else { return .nothing }
-    let owner = secret.siblingKey(
+    let owner = secret.keyInSameNamespace(
       .serviceAccount, secret.meta.annotations[Self.nameAnnotation] ?? "")
-    let (account, guards) = (view[owner], [Guard.unchangedOrAbsent(owner, in: view)])
+    let (account, guards) = (view[owner], [StepPrecondition.unchangedOrAbsent(owner, in: view)])
     if let uid = secret.meta.annotations[Self.uidAnnotation], !uid.isEmpty, uid != account?.meta.uid
     {
       guard !view.isUnreadable(.object(owner)) else { return .nothing }
-      return .writing(.delete(secret), guards: guards)
+      return .singleWrite(.delete(secret), guards: guards)
     }
     // Do not delete the Secret yet, because the account may be in a later manifest of the same
     // `kubectl apply`.
@@ -59,7 +59,7 @@ public struct TokenSecretReconciler: Reconciler {
       else {
         let message =
           "cannot sign a token: check the controller manager's --service-account-private-key-file"
-        return .recording([.warning(secret, "TokenNotCreated", message)], in: view)
+        return .recordingEvents([.warning(secret, "TokenNotCreated", message)], in: view)
       }
       updated.data["token"] = Base64.encode(Bytes(token))
     }
@@ -67,6 +67,7 @@ public struct TokenSecretReconciler: Reconciler {
     updated.data["namespace"] = Base64.encode(Bytes(secret.meta.namespace))
     updated.metadata.annotations[Self.uidAnnotation] = account.meta.uid
     return secret.isEquivalent(to: updated.json)
-      ? .nothing : ReconcilePlan.writing(.update(from: secret, to: updated.json), guards: guards)
+      ? .nothing
+      : ReconcilePlan.singleWrite(.update(from: secret, to: updated.json), guards: guards)
   }
 }

@@ -38,12 +38,12 @@ struct StatefulPodIdentity {
   }
 
   /// Restores the labels on a pod that was adopted or edited. Returns nil if it has them all.
-  func restoreLabelsStep(_ pod: StoredObject) -> Step? {
+  func restoreLabelsStep(_ pod: StoredObject) -> WriteStep? {
     let lacking = labels.filter { pod.meta.labels[$0.key] != $0.value }
     guard !lacking.isEmpty else { return nil }
     var changed = CoreV1.Pod(pod)
     changed.metadata.labels.merge(lacking)
-    return Step([.update(from: pod, to: changed.json)])
+    return WriteStep([.update(from: pod, to: changed.json)])
   }
 }
 

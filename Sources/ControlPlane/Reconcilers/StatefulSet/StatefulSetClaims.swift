@@ -37,7 +37,7 @@ struct StatefulSetClaims {
   }
 
   /// Creates the claims that an ordinal lacks, as many as fit in one plan.
-  func createSteps(for identity: StatefulPodIdentity) -> [Step] {
+  func createSteps(for identity: StatefulPodIdentity) -> [WriteStep] {
     let missing = templates.filter { existingClaim(from: $0, of: identity) == nil }
     guard !missing.isEmpty else { return [] }
     return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
@@ -55,7 +55,7 @@ struct StatefulSetClaims {
       }
       let message =
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
-      return Step(
+      return WriteStep(
         [.create(.persistentVolumeClaim, claim.json)], guards: [.unchanged(statefulSet)],
         event: .normal(statefulSet, "SuccessfulCreate", message))
     }
@@ -63,7 +63,7 @@ struct StatefulSetClaims {
 
   /// Sets the claims' owners according to the policy. This includes the set's claims without a pod,
   /// so that a change to `Retain` also protects them.
-  func ownerUpdateSteps() -> [Step] {
+  func ownerUpdateSteps() -> [WriteStep] {
     guard !templates.isEmpty else { return [] }
     let owned = view.controlledObjects(.persistentVolumeClaim, by: statefulSet)
     let ordinals = Set(owned.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
@@ -75,7 +75,9 @@ struct StatefulSetClaims {
     }
   }
 
-  private func ownerUpdateStep(of claim: StoredObject, _ identity: StatefulPodIdentity) -> Step? {
+  private func ownerUpdateStep(of claim: StoredObject, _ identity: StatefulPodIdentity)
+    -> WriteStep?
+  {
     guard !claim.meta.isBeingDeleted else { return nil }
     var owner = deletesWithSet ? statefulSet : nil
     if deletesWhenScaled, !members.desiredOrdinals.contains(identity.ordinal) {
@@ -90,13 +92,13 @@ struct StatefulSetClaims {
     guard current.first != desired || current.count > 1 else { return nil }
     var changed = current.reduce(claim.json) { $0.removingReference(owner: $1.uid) }
     if let desired { changed = changed.addingReference(owner: desired) }
-    return Step([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
+    return WriteStep([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
   }
 
   private func existingClaim(
     from template: CoreV1.PersistentVolumeClaim, of identity: StatefulPodIdentity
   ) -> StoredObject? {
-    view[statefulSet.siblingKey(.persistentVolumeClaim, identity.claimName(for: template))]
+    view[statefulSet.keyInSameNamespace(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 
   /// Returns whether an owner is the set or the ordinal's pod, or an earlier one of the same name.

@@ -44,7 +44,7 @@ struct StatefulSetPods {
   ///
   /// A revision counts as broken if its rollout was abandoned, or if none of its pods was ever
   /// ready. A pod that merely starts slowly in a working revision is thus not replaced.
-  func stuckOrdinals() -> Set<Int64> {
+  func ordinalsStuckOnBrokenRevision() -> Set<Int64> {
     guard rollingUpdate != nil else { return [] }
     let candidates = pods.filter {
       $0.key >= partitionOrdinal && !$0.value.isUpdated && $0.value.wasNeverReady

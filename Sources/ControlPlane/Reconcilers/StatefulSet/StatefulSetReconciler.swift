@@ -23,7 +23,7 @@ struct StatefulSetReconciler: RevisionedSetController {
       let stem = OrdinalName(claim.meta.name)?.stem
     else { return [] }
     return stem.indices.filter { stem[$0] == "-" }.compactMap { dash in
-      view[claim.siblingKey(kind, String(stem[dash...].dropFirst()))]
+      view[claim.keyInSameNamespace(kind, String(stem[dash...].dropFirst()))]
     }
   }
 
@@ -33,7 +33,7 @@ struct StatefulSetReconciler: RevisionedSetController {
 
   func planPodChanges(
     for set: WorkloadSetSnapshot, in view: ClusterView, context: inout PlanContext
-  ) -> WorkloadSetDecision {
+  ) -> WorkloadSetPlan {
     let members = StatefulSetPods(set)
     var rollout = StatefulSetRollout(members, in: view)
     if context.plantedBug.is(.ordinalOutOfOrder) { rollout.isOrdered = false }
@@ -52,7 +52,7 @@ struct StatefulSetReconciler: RevisionedSetController {
     return status.json
   }
 
-  func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
+  func rejectionEvent(of rejection: WriteRejection, for set: StoredObject) -> PlannedEvent {
     var event = PodControl(of: set).rejectionEvent(rejection)
     switch rejection {
     case .invalid(let kind, let name, _), .forbidden(let kind, let name, _),

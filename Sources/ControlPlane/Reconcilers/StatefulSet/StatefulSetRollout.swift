@@ -15,7 +15,7 @@ struct StatefulSetRollout {
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private let stuck: Set<Int64>
-  private var decision = WorkloadSetDecision()
+  private var decision = WorkloadSetPlan()
   /// The ordinals whose pod this plan deletes.
   private var deleted: Set<Int64> = []
 
@@ -28,10 +28,10 @@ struct StatefulSetRollout {
     isOrdered = members.spec.podManagementPolicy != "Parallel"
     claims = StatefulSetClaims(members, in: view)
     control = PodControl(of: members.set.object)
-    stuck = members.stuckOrdinals()
+    stuck = members.ordinalsStuckOnBrokenRevision()
   }
 
-  mutating func planPodChanges() -> WorkloadSetDecision {
+  mutating func planPodChanges() -> WorkloadSetPlan {
     decision.status = members.status
     let pods = members.descending
     // Claims must have the right owner before their pod is deleted.
@@ -68,7 +68,7 @@ struct StatefulSetRollout {
     let revision = ordinal < members.partitionOrdinal ? members.current : members.set.updateRevision
     var step = control.createStep(
       identity.makePod(of: revision), message: successMessage("create", ordinal))
-    step.guards += usable.map(Guard.exists)
+    step.guards += usable.map(StepPrecondition.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
       step.guards.append(.unchanged(predecessor.object))
     }

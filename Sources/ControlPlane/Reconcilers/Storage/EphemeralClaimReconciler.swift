@@ -30,18 +30,18 @@ public struct EphemeralClaimReconciler: Reconciler {
     guard case .key(let key) = key, let pod = view[key] else { return .nothing }
     return ReconcilePlan(
       Self.volumesWithoutClaims(of: pod, in: view).map {
-        Step([.create(.persistentVolumeClaim, $0.makeClaim(for: pod))], guards: [.exists(pod)])
+        WriteStep([.create(.persistentVolumeClaim, $0.makeClaim(for: pod))], guards: [.exists(pod)])
       })
   }
 
   public func reportRejection(
-    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard case .key(let key) = key, let pod = view[key],
       let volume = Self.volumesWithoutClaims(of: pod, in: view).first
     else { return .nothing }
     let text = "ephemeral volume \(volume.name): create PVC \(volume.claim.name): "
-    return .recording([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
+    return .recordingEvents([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
   }
 
   private static func volumesWithoutClaims(of pod: StoredObject, in view: ClusterView)

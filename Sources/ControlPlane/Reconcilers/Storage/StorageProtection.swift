@@ -76,6 +76,6 @@ public struct StorageProtection: Reconciler {
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
-    return .writing(.removingFinalizer(object, named: finalizer))
+    return .singleWrite(.removingFinalizer(object, named: finalizer))
   }
 }

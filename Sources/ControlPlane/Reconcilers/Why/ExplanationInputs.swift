@@ -29,7 +29,9 @@ public struct ExplanationInputs: Sendable {
     let own = subject.meta.namespace
     // CRDs only reveal which kinds exist, which discovery shows to every user.
     if subject.meta.isBeingDeleted { addObjects(.customResourceDefinition, in: nil, from: cluster) }
-    for (kind, namespace) in Explainer.requiredCollections(for: subject, types: cluster.types) {
+    for (kind, namespace) in ObjectStatusExplainer.requiredCollections(
+      for: subject, types: cluster.types)
+    {
       if mayList(kind, namespace) {
         addObjects(kind, in: namespace, from: cluster)
         continue
@@ -69,6 +71,6 @@ public struct ExplanationInputs: Sendable {
 extension StoredObject {
   /// Adds the kind's name, which explanations show but a custom object's key does not contain.
   public func withKindName(as kind: Kind) -> StoredObject {
-    kind.isCustom ? retyped(as: kind, json) : self
+    kind.isCustom ? withKindAndContent(as: kind, json) : self
   }
 }

@@ -9,7 +9,7 @@ struct ControllerRefManager {
   /// The owned objects in key order, including those that `steps` adopts.
   private(set) var owned: [StoredObject] = []
   /// The adoptions and releases, which are independent of each other.
-  private(set) var steps: [Step] = []
+  private(set) var steps: [WriteStep] = []
 
   /// `isIncluded` filters the objects, for example to skip terminal pods. A caller that has already
   /// looked up the owner's objects passes them as `controlled`.
@@ -23,7 +23,9 @@ struct ControllerRefManager {
         owned.append(object)
       } else {
         steps.append(
-          Step([.update(from: object, to: object.json.removingReference(owner: owner.meta.uid))]))
+          WriteStep([
+            .update(from: object, to: object.json.removingReference(owner: owner.meta.uid))
+          ]))
       }
     }
     var adopted: [StoredObject] = []
@@ -32,7 +34,7 @@ struct ControllerRefManager {
       adopted.append(object)
       // The guard prevents an adoption by an owner that is being deleted.
       let json = object.json.addingReference(owner: .controller(owner, ownerKey))
-      steps.append(Step([.update(from: object, to: json)], guards: [.unchanged(owner)]))
+      steps.append(WriteStep([.update(from: object, to: json)], guards: [.unchanged(owner)]))
     }
     if !adopted.isEmpty {
       owned += adopted

@@ -29,13 +29,13 @@ struct PodControl {
   }
 
   /// `message` replaces the event's usual text.
-  func createStep(_ pod: CoreV1.Pod, message: String? = nil) -> Step {
+  func createStep(_ pod: CoreV1.Pod, message: String? = nil) -> WriteStep {
     makeStepWithEvent(
       .create(.pod, pod.json), "SuccessfulCreate", message ?? "Created pod: \(pod.metadata.name)")
   }
 
   /// `message` replaces the event's usual text.
-  func deleteStep(_ pod: StoredObject, message: String? = nil) -> Step {
+  func deleteStep(_ pod: StoredObject, message: String? = nil) -> WriteStep {
     makeStepWithEvent(.delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
@@ -43,8 +43,8 @@ struct PodControl {
   /// one warning. That happens if the selector uses a label that the controller sets itself. Such
   /// an object would be released and recreated forever.
   func droppingUnselectedCreations(
-    _ steps: [Step], by selector: LabelSelector, in view: ClusterView
-  ) -> [Step] {
+    _ steps: [WriteStep], by selector: LabelSelector, in view: ClusterView
+  ) -> [WriteStep] {
     let selected = steps.filter { step in
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision
@@ -56,23 +56,24 @@ struct PodControl {
       "Error creating: spec.selector uses a label that the controller sets itself. "
       + "Recreate \(owner.meta.name) with a selector that uses only your own labels."
     return selected
-      + ReconcilePlan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
+      + ReconcilePlan.recordingEvents([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
-  func rejectionEvent(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
+  func rejectionEvent(_ rejection: WriteRejection, creating: Bool = true) -> PlannedEvent {
     PlannedEvent.warning(
       owner, creating ? "FailedCreate" : "FailedDelete",
       "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
 
-  private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step
+  private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String)
+    -> WriteStep
   {
-    Step([intent], guards: [.unchanged(owner)], event: .normal(owner, reason, message))
+    WriteStep([intent], guards: [.unchanged(owner)], event: .normal(owner, reason, message))
   }
 }
 
 extension ReconcilePlan {
-  static func limitedToBurst(of steps: [Step]) -> ReconcilePlan {
+  static func limitedToBurst(of steps: [WriteStep]) -> ReconcilePlan {
     ReconcilePlan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }
 }

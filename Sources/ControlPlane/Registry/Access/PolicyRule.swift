@@ -49,26 +49,26 @@ public struct PolicyRule: Hashable, Sendable {
   // MARK: - Matching
 
   public func allows(_ attributes: AccessAttributes) -> Bool {
-    guard Self.has(attributes.verb, verbs) else { return false }
+    guard Self.isListedOrWildcard(attributes.verb, verbs) else { return false }
     switch attributes.target {
     case .path(let path): return paths.contains { Self.pathPattern($0, covers: path) }
     case .resource(let resource):
-      return Self.has(resource.group, groups)
+      return Self.isListedOrWildcard(resource.group, groups)
         && (names.isEmpty || names.contains(exactly: resource.name))
         && Self.isMatchedByList(resource.plural, resource.subresource, resources)
     }
   }
 
-  private static func has(_ text: String, _ list: [String]) -> Bool {
+  private static func isListedOrWildcard(_ text: String, _ list: [String]) -> Bool {
     list.contains { $0.hasSameBytes(of: text) || $0 == "*" }
   }
 
   private static func isMatchedByList(_ plural: String, _ subresource: String, _ list: [String])
     -> Bool
   {
-    if subresource.isEmpty { return has(plural, list) }
+    if subresource.isEmpty { return isListedOrWildcard(plural, list) }
     let qualified = "\(plural)/\(subresource)"
-    return has(qualified, list) || list.contains(exactly: "*/\(subresource)")
+    return isListedOrWildcard(qualified, list) || list.contains(exactly: "*/\(subresource)")
   }
 
   /// Matches a path against a pattern, in which a trailing `*` matches any suffix.

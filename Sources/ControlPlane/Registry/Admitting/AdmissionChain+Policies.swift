@@ -21,7 +21,7 @@ extension AdmissionChain {
     let version: Kind
   }
 
-  func evaluatePolicies(notes: inout AdmissionNotes) throws(Rejection) {
+  func evaluatePolicies(notes: inout AdmissionWarningsAndAnnotations) throws(WriteRejection) {
     var decisions = PolicyDecisions()
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.validatingPolicies.bound {
@@ -42,7 +42,7 @@ extension AdmissionChain {
   mutating func mutate(
     by policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ applyDefaults: Edit
   )
-    throws(Rejection) -> Bool
+    throws(WriteRejection) -> Bool
   {
     guard let before = request.object, request.operation != .connect else { return false }
     var decisions = PolicyDecisions()
@@ -56,7 +56,8 @@ extension AdmissionChain {
   }
 
   /// Applies each mutation to the result of the previous one. Returns the first failure.
-  private mutating func mutate(by call: PolicyInvocation, _ applyDefaults: Edit) throws(Rejection)
+  private mutating func mutate(by call: PolicyInvocation, _ applyDefaults: Edit)
+    throws(WriteRejection)
     -> ExpressionFailure?
   {
     var failure: ExpressionFailure?
@@ -89,7 +90,7 @@ extension AdmissionChain {
   /// Returns the evaluations that the request needs, and records configuration errors.
   private func invocations(
     of policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ decisions: inout PolicyDecisions
-  ) throws(Rejection) -> [PolicyInvocation] {
+  ) throws(WriteRejection) -> [PolicyInvocation] {
     guard !Self.exemptGroups.contains(request.resource.group),
       let version = try matchingVersion(for: policy.filter)
     else { return [] }
@@ -97,7 +98,7 @@ extension AdmissionChain {
       view.storedKind(apiVersion: $0.apiVersion, name: $0.name)
     }
     if let named = policy.paramKind, paramKind == nil {
-      guard server != nil else { throw Self.delegationError(of: policy) }
+      guard server != nil else { throw Self.needsAPIServerError(of: policy) }
       decisions.recordMisconfiguration(
         policy, nil,
         "failed to find resource referenced by paramKind: '\(named.apiVersion), Kind=\(named.name)'"
@@ -109,7 +110,7 @@ extension AdmissionChain {
       // Only an API server's cache is guaranteed to contain the roles, and params of any kind.
       let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
       guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
-        throw Self.delegationError(of: policy)
+        throw Self.needsAPIServerError(of: policy)
       }
       let found: [StoredObject?]
       do { found = try resolveParams(of: paramKind, binding.params) } catch {
@@ -128,14 +129,14 @@ extension AdmissionChain {
 
   /// Returns a policy's params object as a client would read them, in the version that the policy
   /// specifies.
-  private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection)
+  private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(WriteRejection)
     -> JSONObject?
   {
     guard let json = params?.versionedJSON, let kind else { return nil }
     return try converted(kind.custom?.normalizedFromStorage(json) ?? json, to: kind)
   }
 
-  private static func delegationError(of policy: AdmissionPolicy) -> Rejection {
+  private static func needsAPIServerError(of policy: AdmissionPolicy) -> WriteRejection {
     .needsAPIServer(for: "\(policy.kindName) '\(policy.name)'")
   }
 

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 extension AdmissionChain {
-  typealias Edit = (inout JSONObject) throws(Rejection) -> Void
+  typealias Edit = (inout JSONObject) throws(WriteRejection) -> Void
 
   /// Applies the mutating policies and then the webhooks, and returns the resulting object.
   ///
@@ -14,8 +14,9 @@ extension AdmissionChain {
   /// - Returns: the request's object, which is nil for a delete.
   /// - Throws: a webhook's denial, or the call that must be made first.
   mutating func runMutatingAdmission(
-    notes: inout AdmissionNotes, applyDefaults: Edit = { _ in }, readmit: Edit = { _ in }
-  ) throws(Rejection) -> JSONObject? {
+    notes: inout AdmissionWarningsAndAnnotations, applyDefaults: Edit = { _ in },
+    readmit: Edit = { _ in }
+  ) throws(WriteRejection) -> JSONObject? {
     let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
     // The indexes of the policies and webhooks that have seen the current object, and must be
     // reinvoked if it changes.
@@ -31,7 +32,7 @@ extension AdmissionChain {
           isReinvoked = policies[step].policy.isReinvoked
         } else {
           let index = step - policies.count
-          guard let versioned = try matchingRequest(webhooks[index]) else { continue }
+          guard let versioned = try requestIfWebhookMatches(webhooks[index]) else { continue }
           let call = webhooks[index].makeCall(about: versioned, round: round)
           isChanged = try mutate(
             by: call, webhooks[index], at: "round_\(round)_index_\(index)", &notes, applyDefaults)
@@ -54,9 +55,10 @@ extension AdmissionChain {
 
   /// Returns whether the webhook has changed the object.
   private mutating func mutate(
-    by call: WebhookCall, _ webhook: Webhook, at position: String, _ notes: inout AdmissionNotes,
+    by call: WebhookCall, _ webhook: Webhook, at position: String,
+    _ notes: inout AdmissionWarningsAndAnnotations,
     _ applyDefaults: Edit
-  ) throws(Rejection) -> Bool {
+  ) throws(WriteRejection) -> Bool {
     guard let response = server?.responses[call] else { throw .awaitsWebhooks([call]) }
     let before = request.object
     defer {
@@ -78,7 +80,8 @@ extension AdmissionChain {
   }
 
   /// Returns nil if the patch changes nothing.
-  private func patchedObject(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject?
+  private func patchedObject(by patch: Bytes, of webhook: Webhook) throws(WriteRejection)
+    -> JSONObject?
   {
     guard let version = try matchingVersion(for: webhook.filter) else { return nil }
     guard let original = try requestInVersion(version).request.object else {
@@ -99,11 +102,14 @@ extension AdmissionChain {
 
   /// Evaluates the validating webhooks, which are called concurrently. If several deny the request,
   /// the first in webhook order is reported.
-  func evaluateValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
+  func evaluateValidatingWebhooks(notes: inout AdmissionWarningsAndAnnotations)
+    throws(WriteRejection)
+  {
     var responses: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
     for webhook in view.admission.validating {
-      guard let call = try matchingRequest(webhook).map({ webhook.makeCall(about: $0) }) else {
+      guard let call = try requestIfWebhookMatches(webhook).map({ webhook.makeCall(about: $0) })
+      else {
         continue
       }
       if let response = server?.responses[call] {
@@ -113,7 +119,7 @@ extension AdmissionChain {
       }
     }
     guard missing.isEmpty else { throw .awaitsWebhooks(missing) }
-    var firstRejection: Rejection?
+    var firstRejection: WriteRejection?
     for (index, (webhook, response)) in responses.enumerated() {
       let failedOpenKey = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
       do {
@@ -127,7 +133,9 @@ extension AdmissionChain {
   }
 
   /// Returns the request in the webhook's version, or nil if the webhook does not match it.
-  private func matchingRequest(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
+  private func requestIfWebhookMatches(_ webhook: Webhook) throws(WriteRejection)
+    -> VersionedRequest?
+  {
     guard let version = try matchingVersion(for: webhook.filter) else { return nil }
     let versioned = try requestInVersion(version)
     if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.usesAuthorizer {
@@ -148,8 +156,8 @@ extension AdmissionChain {
   /// audit annotation `failedOpenKey`.
   private static func handleWebhookResponse(
     _ response: WebhookResponse, of webhook: Webhook, failedOpenKey: String,
-    _ notes: inout AdmissionNotes
-  ) throws(Rejection) -> Bytes? {
+    _ notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) -> Bytes? {
     switch response {
     case .allowed(let patch, let webhookNotes):
       notes.add(webhookNotes)

@@ -39,16 +39,16 @@ public struct AdmissionChain {
 
   /// Mutates and validates a request whose object is not stored as such, for example a Scale or an
   /// Eviction. Returns the mutated object.
-  public mutating func admitDocument(
-    notes: inout AdmissionNotes
-  ) throws(Rejection) -> JSONObject? {
+  public mutating func admitUnstoredObject(
+    notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) -> JSONObject? {
     let object = try runMutatingAdmission(notes: &notes)
     try runValidatingAdmission(notes: &notes)
     return object
   }
 
   /// Evaluates the policies, then the validating webhooks. A denial by a policy avoids the calls.
-  func runValidatingAdmission(notes: inout AdmissionNotes) throws(Rejection) {
+  func runValidatingAdmission(notes: inout AdmissionWarningsAndAnnotations) throws(WriteRejection) {
     try evaluatePolicies(notes: &notes)
     try evaluateValidatingWebhooks(notes: &notes)
   }
@@ -57,7 +57,7 @@ public struct AdmissionChain {
 
   /// Returns the version in which a webhook or policy matches the request, or nil if it does not
   /// match.
-  func matchingVersion(for filter: RequestFilter) throws(Rejection) -> Kind? {
+  func matchingVersion(for filter: RequestFilter) throws(WriteRejection) -> Kind? {
     guard
       let version = filter.matchingVersion(
         for: request, among: view.servedVersions(of: request.resource)),
@@ -70,7 +70,7 @@ public struct AdmissionChain {
   }
 
   /// Returns nil for a cluster-scoped object, which every namespace selector matches.
-  private func namespaceLabels() throws(Rejection) -> [String: String]? {
+  private func namespaceLabels() throws(WriteRejection) -> [String: String]? {
     if request.resource == .namespace, let object = request.object ?? request.oldObject {
       return ObjectMeta(of: object).labels
     }
@@ -85,7 +85,7 @@ public struct AdmissionChain {
 
   // MARK: - Versions
 
-  func requestInVersion(_ version: Kind) throws(Rejection) -> VersionedRequest {
+  func requestInVersion(_ version: Kind) throws(WriteRejection) -> VersionedRequest {
     var result = request
     if request.documentKind == nil {
       if let object = request.object { result.object = try converted(object, to: version) }
@@ -95,12 +95,12 @@ public struct AdmissionChain {
   }
 
   /// Converts an object that a webhook has patched back to the version of the request's objects.
-  func convertedToRequestVersion(_ object: JSONObject) throws(Rejection) -> JSONObject {
+  func convertedToRequestVersion(_ object: JSONObject) throws(WriteRejection) -> JSONObject {
     request.documentKind == nil ? try converted(object, to: objectVersion) : object
   }
 
   /// All conversions in admission happen here.
-  func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
+  func converted(_ object: JSONObject, to version: Kind) throws(WriteRejection) -> JSONObject {
     guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
       return KindVersionConverter.convertForServing(object, as: version)
     }

@@ -17,7 +17,7 @@ extension ObjectRegistry {
   func allocateAddressesAndPorts(
     for key: ObjectKey, _ object: inout JSONObject, replacing old: JSONObject? = nil,
     in view: ClusterView, _ context: inout PlanContext, _ transaction: inout ObjectTransaction
-  ) throws(Rejection) -> [ObjectTransaction.Write] {
+  ) throws(WriteRejection) -> [ObjectTransaction.Write] {
     guard key.kind == .service else { return [] }
     let before = old.map { CoreV1.Service($0).spec } ?? .empty
     let spec = CoreV1.Service(object).spec
@@ -25,7 +25,7 @@ extension ObjectRegistry {
     let ranges = serviceRanges.includingServiceCIDRs(in: view)
     var families = ServiceIPFamilyResolver(
       spec, replacing: before, configured: ranges.networks.map(\.family))
-    let familyErrors = families.resolve()
+    let familyErrors = families.resolveIPFamilies()
     guard familyErrors.isEmpty else { throw .invalid(.service, name: key.name, familyErrors) }
     var allocation = ServiceAllocator(
       ranges: ranges, key: key, spec: families.spec, previous: ServiceAllocations(before),
@@ -101,7 +101,7 @@ struct ServiceAllocator {
   let view: ClusterView
 
   /// Fills in the spec, and returns its validation errors. Throws if a range is exhausted.
-  mutating func allocateIntoSpec(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
+  mutating func allocateIntoSpec(_ random: inout PRNG) throws(WriteRejection) -> [FieldError] {
     let errors = try allocateAddresses(&random)
     guard errors.isEmpty else { return errors }
     return try allocateNodePorts(&random)
@@ -122,7 +122,7 @@ struct ServiceAllocator {
       || allocations(in: .servicesWithNodePort(port)).contains { $0.ports.contains(port) }
   }
 
-  private func allocations(in group: ObjectGroup) -> [ServiceAllocations] {
+  private func allocations(in group: IndexedObjectGroup) -> [ServiceAllocations] {
     view.members(of: group).filter { $0.objectKey != key }.map {
       ServiceAllocations(CoreV1.Service($0).spec)
     }
@@ -137,7 +137,9 @@ struct ServiceAllocator {
   // MARK: - Addresses
 
   /// Validates the requested addresses, and allocates one for each remaining family.
-  private mutating func allocateAddresses(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
+  private mutating func allocateAddresses(_ random: inout PRNG) throws(WriteRejection)
+    -> [FieldError]
+  {
     let read = ServiceSpecFields(spec.json)
     guard read.needsAddress, !read.isHeadless else { return [] }
     var addresses = spec.clusterIPs
@@ -179,7 +181,9 @@ struct ServiceAllocator {
 
   // MARK: - Ports
 
-  private mutating func allocateNodePorts(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
+  private mutating func allocateNodePorts(_ random: inout PRNG) throws(WriteRejection)
+    -> [FieldError]
+  {
     let read = ServiceSpecFields(spec.json)
     var errors: [FieldError] = []
     var own = Set(ServiceAllocations(spec).ports)
@@ -233,7 +237,7 @@ struct ServiceAllocator {
 
   private func allocateFreePort(
     _ own: inout Set<Int64>, _ random: inout PRNG
-  ) throws(Rejection) -> Int64 {
+  ) throws(WriteRejection) -> Int64 {
     let port = ranges.findFreePort(&random) { own.contains($0) || isAllocated(port: $0) }
     guard let port else {
       throw .failed("Internal error occurred: failed to allocate a nodePort: range is full")

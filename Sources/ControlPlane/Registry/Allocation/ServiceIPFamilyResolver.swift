@@ -41,7 +41,7 @@ struct ServiceIPFamilyResolver {
   }
 
   /// Completes the spec, or returns its validation errors.
-  mutating func resolve() -> [FieldError] {
+  mutating func resolveIPFamilies() -> [FieldError] {
     guard parsed.needsAddress, !keepsPreference else { return [] }
     if policy == nil {
       spec.ipFamilyPolicy =

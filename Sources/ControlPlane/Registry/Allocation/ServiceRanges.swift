@@ -127,7 +127,9 @@ extension IPAddress {
 
 extension Kind {
   public static let serviceCIDR: Kind = {
-    guard let kind = stored(plural: "servicecidrs") else { preconditionFailure("the kind is kept") }
+    guard let kind = storedKind(plural: "servicecidrs") else {
+      preconditionFailure("the kind is kept")
+    }
     return kind
   }()
 }

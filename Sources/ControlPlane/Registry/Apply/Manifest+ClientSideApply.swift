@@ -7,7 +7,7 @@ import Schemas
 extension Manifest {
   /// The object to create, with the last applied manifest in its annotation.
   public var newObject: JSONObject {
-    var object = LastAppliedAnnotation.annotated(json)
+    var object = LastAppliedAnnotation.addingAnnotation(json)
     // A resourceVersion in the file does not apply to a new object.
     object.editMember("metadata") { $0["resourceVersion"] = nil }
     return object
@@ -17,7 +17,7 @@ extension Manifest {
   /// kind, and otherwise a strategic merge patch.
   public func makePatch(for current: JSONObject) -> JSONObject {
     let type = Schema.kubernetes.type(of: served)
-    let written = LastAppliedAnnotation.annotated(json)
+    let written = LastAppliedAnnotation.addingAnnotation(json)
     // Nulls are preserved, because a null deletes the existing field.
     let desired =
       type.map { written.copyingNullFields(in: $0.roundTripped(written, dropsNullEntries: true)) }

@@ -76,7 +76,7 @@ extension Manifest.SourceText {
   }
 }
 
-extension Rejection {
+extension WriteRejection {
   /// Returns the problems of a manifest that the registry rejected: one per invalid field, at its
   /// line.
   public func problems(of manifest: Manifest) -> [ManifestProblem] {

@@ -10,14 +10,14 @@ extension ManifestApplyPlanner {
   /// CRDs are omitted.
   public func apiTypes(
     after manifests: [Manifest], in view: ClusterView, context: PlanContext
-  ) -> APITypes {
+  ) -> APIResourceRegistry {
     simulateApply(manifests.filter { $0.kind == .customResourceDefinition }, in: view, context).view
       .types
   }
 
   /// Returns the Txn that accepts a CRD's names, as an API server does after writing one. Nil if
   /// there is nothing to accept.
-  public static func establishTransaction(
+  public static func crdEstablishmentTransaction(
     of name: String, in view: ClusterView, _ context: PlanContext
   ) -> ObjectTransaction? {
     var context = context
@@ -29,7 +29,7 @@ extension ManifestApplyPlanner {
   static func establishCRD(
     _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
   ) {
-    guard let transaction = establishTransaction(of: name, in: view, context) else { return }
+    guard let transaction = crdEstablishmentTransaction(of: name, in: view, context) else { return }
     do throws(ClusterView.CompareFailure) { try view.apply(transaction, at: revision) } catch {
       preconditionFailure("a Txn does not fit the view that it was made from")
     }
@@ -60,6 +60,6 @@ extension ManifestApplyPlanner {
     let resolved = Manifest(
       kind: kind, served: kind, namespace: manifest.namespace, name: manifest.name,
       json: manifest.json, source: manifest.source)
-    return (resolved, stored.map { $0.retyped(as: kind, custom.servedForm($0.json)) })
+    return (resolved, stored.map { $0.withKindAndContent(as: kind, custom.servedForm($0.json)) })
   }
 }

@@ -26,7 +26,7 @@ public struct ManifestApplyPlanner: Sendable {
     }
   }
 
-  public enum Outcome: String, Sendable {
+  public enum ApplyResult: String, Sendable {
     case created
     case configured
     case unchanged
@@ -37,9 +37,9 @@ public struct ManifestApplyPlanner: Sendable {
     public let intent: WriteIntent
     /// The Txn, which has no writes if nothing changes.
     public let transaction: ObjectTransaction
-    public let outcome: Outcome
+    public let outcome: ApplyResult
     /// If set, an API server must admit the change, and `transaction` is only a prediction.
-    public var delegated: DelegatedStep?
+    public var delegated: DelegatedAdmissionRequest?
   }
 
   /// The annotation with the last applied manifest.
@@ -76,7 +76,7 @@ public struct ManifestApplyPlanner: Sendable {
   public func admissionKeyPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
-    for collection in registry.admissionCollections + Self.additionalCollections(manifests) {
+    for collection in registry.admissionCollections + Self.kindSpecificCollections(manifests) {
       guard case .objects(let kind) = collection, kind.isNamespaced else {
         if collection != .objects(.namespace) { prefixes.append(collection.prefix) }
         continue
@@ -88,7 +88,7 @@ public struct ManifestApplyPlanner: Sendable {
 
   /// Returns the collections that are needed only for kinds that users create and reconcilers do
   /// not.
-  private static func additionalCollections(_ manifests: [Manifest]) -> [KeyCollection] {
+  private static func kindSpecificCollections(_ manifests: [Manifest]) -> [KeyCollection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [KeyCollection] = []
     if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
@@ -113,8 +113,8 @@ public struct ManifestApplyPlanner: Sendable {
     }
   }
 
-  public static func createNamespaceStep(_ name: String) -> Step {
-    Step([
+  public static func createNamespaceStep(_ name: String) -> WriteStep {
+    WriteStep([
       .create(.namespace, JSONObject([.init(name: "metadata", value: ["name": .string(name)])]))
     ])
   }
@@ -139,15 +139,15 @@ public struct ManifestApplyPlanner: Sendable {
     let intent: WriteIntent =
       current.map { .update(from: $0, to: desired) } ?? .create(manifest.kind, desired)
     let transaction: ObjectTransaction
-    var delegated: DelegatedStep?
-    do throws(Rejection) {
-      transaction = try registry.transaction(for: Step([intent]), in: view, context: &context)
+    var delegated: DelegatedAdmissionRequest?
+    do throws(WriteRejection) {
+      transaction = try registry.transaction(for: WriteStep([intent]), in: view, context: &context)
     } catch {
       guard case .needsAPIServer = error else { throw .rejected(error) }
-      delegated = DelegatedStep(Step([intent]), of: registry, manager: manager)
+      delegated = DelegatedAdmissionRequest(WriteStep([intent]), of: registry, manager: manager)
       transaction = predictTransaction(of: intent, in: view, context: &context)
     }
-    let outcome: Outcome =
+    let outcome: ApplyResult =
       mode != .clientSide
       ? .appliedByServer
       : current == nil ? .created : transaction.writes.isEmpty ? .unchanged : .configured
@@ -162,7 +162,7 @@ public struct ManifestApplyPlanner: Sendable {
   ) -> ObjectTransaction {
     context.admission.isExempt = true
     defer { context.admission.isExempt = false }
-    return (try? registry.transaction(for: Step([intent]), in: view, context: &context))
+    return (try? registry.transaction(for: WriteStep([intent]), in: view, context: &context))
       ?? ObjectTransaction()
   }
 
@@ -260,7 +260,7 @@ public struct ManifestApplyPlanner: Sendable {
 
 /// The reason why a manifest was not applied.
 public enum ManifestFailure: Error, Equatable, Sendable {
-  case rejected(Rejection)
+  case rejected(WriteRejection)
   case notApplied(ApplyFailure)
 }
 

@@ -10,7 +10,7 @@ public struct ManifestReader: Sendable {
   /// Whether the user specified the namespace. An object with another one is then rejected, as in
   /// kubectl.
   public let isNamespaceGiven: Bool
-  private let types: APITypes
+  private let types: APIResourceRegistry
   public var yamlOptions = YAMLOptions()
   /// The parsed manifests, in input order.
   public private(set) var manifests: [Manifest] = []
@@ -21,7 +21,8 @@ public struct ManifestReader: Sendable {
   public private(set) var unknownKinds: [UnknownKind] = []
 
   public init(
-    namespace: String = "default", isNamespaceGiven: Bool = false, types: APITypes = APITypes()
+    namespace: String = "default", isNamespaceGiven: Bool = false,
+    types: APIResourceRegistry = APIResourceRegistry()
   ) {
     self.types = types
     self.namespace = namespace

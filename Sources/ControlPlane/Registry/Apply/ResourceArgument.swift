@@ -27,7 +27,9 @@ public struct ResourceArgument: Equatable, Sendable {
   }
 
   /// The operands may refer to the kinds of `types`.
-  public init(_ operands: [String], types: APITypes = APITypes()) throws(Failure) {
+  public init(_ operands: [String], types: APIResourceRegistry = APIResourceRegistry())
+    throws(Failure)
+  {
     let table = types.table
     guard let first = operands.first else { throw .nothing }
     if first.contains(byte: "/") {

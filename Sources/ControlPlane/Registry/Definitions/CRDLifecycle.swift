@@ -20,7 +20,7 @@ public enum CRDLifecycle {
 
   private static let deletionsPerPlanMax = 500
 
-  public static func planDefinition(_ name: String, in view: ClusterView, at now: WallTime)
+  public static func planReconcile(_ name: String, in view: ClusterView, at now: WallTime)
     -> ReconcilePlan
   {
     guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
@@ -36,7 +36,7 @@ public enum CRDLifecycle {
   public static func statusTransaction(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
   ) -> ObjectTransaction? {
-    guard let step = planDefinition(name, in: view, at: context.now).steps.first,
+    guard let step = planReconcile(name, in: view, at: context.now).steps.first,
       case .updateStatus? = step.intents.first
     else { return nil }
     context.manager = FieldManager(name: manager, operation: .update, apiVersion: "")
@@ -67,8 +67,10 @@ public enum CRDLifecycle {
     let conflicting = group.filter {
       $0 !== definition && $0.requested.overlaps(definition.requested)
     }
-    let guards = conflicting.prefix(conflictingMax).map { Guard.unchanged($0.object) }
-    return ReconcilePlan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
+    let guards = conflicting.prefix(conflictingMax).map { StepPrecondition.unchanged($0.object) }
+    return ReconcilePlan([
+      WriteStep([.updateStatus(from: definition.object, to: json)], guards: guards)
+    ])
   }
 
   /// A transaction has 128 compares at most.
@@ -106,7 +108,8 @@ public enum CRDLifecycle {
   // MARK: - Deletion
 
   /// Adds the finalizer and the Terminating condition to a CRD that is being deleted.
-  static func markDeletion(of definition: inout JSONObject, at now: WallTime) {
+  static func setFinalizerAndTerminatingCondition(of definition: inout JSONObject, at now: WallTime)
+  {
     definition.editMember("metadata") { meta in
       let others = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
       meta["finalizers"] = .array(others + [.string(finalizer)])
@@ -131,14 +134,16 @@ public enum CRDLifecycle {
           "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", in: &json,
           at: now)
         guard object.isEquivalent(to: json) else {
-          return ReconcilePlan([Step([.updateStatus(from: object, to: json)])])
+          return ReconcilePlan([WriteStep([.updateStatus(from: object, to: json)])])
         }
         let live = view.objects(kind).lazy.filter { !$0.meta.isBeingDeleted }
-        let steps = live.prefix(deletionsPerPlanMax).map { Step([.delete($0, DeleteOptions())]) }
+        let steps = live.prefix(deletionsPerPlanMax).map {
+          WriteStep([.delete($0, DeleteOptions())])
+        }
         return ReconcilePlan(Array(steps), order: .independent)
       }
       if let unreadable = view.unreadableObjects(kind).first {
-        return ReconcilePlan([Step([.remove(unreadable)])])
+        return ReconcilePlan([WriteStep([.remove(unreadable)])])
       }
       guard view.syncedRevision >= object.modRevision else {
         return .waiting(for: object.modRevision)
@@ -154,7 +159,7 @@ public enum CRDLifecycle {
     }
     setTerminatingCondition(
       "False", "InstanceDeletionCompleted", "removed all instances", in: &json, at: now)
-    return ReconcilePlan([Step([.updateStatus(from: object, to: json)])])
+    return ReconcilePlan([WriteStep([.updateStatus(from: object, to: json)])])
   }
 
   private static func setTerminatingCondition(

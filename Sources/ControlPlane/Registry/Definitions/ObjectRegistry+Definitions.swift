@@ -6,9 +6,9 @@ import Schemas
 extension ObjectRegistry {
   /// Returns the intent with a kind that carries its CRD, and makes the Txn compare that CRD. No
   /// object is thus written with a replaced schema, or created once its CRD is being deleted.
-  static func resolvingDefinition(
+  static func resolvingCRD(
     _ intent: WriteIntent, in view: ClusterView, into transaction: inout ObjectTransaction
-  ) throws(Rejection) -> WriteIntent {
+  ) throws(WriteRejection) -> WriteIntent {
     func addDefinitionCompare(on kind: Kind?) {
       guard let definition = kind?.custom?.definition.object else { return }
       transaction.addCompare(definition.key, modRevision: definition.modRevision)

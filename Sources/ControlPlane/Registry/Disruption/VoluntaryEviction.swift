@@ -27,14 +27,14 @@ public enum VoluntaryEviction {
   public static func step(
     evicting pod: StoredObject, _ options: DeleteOptions = DeleteOptions(), in view: ClusterView,
     at now: WallTime
-  ) throws(Failure) -> Step {
+  ) throws(Failure) -> WriteStep {
     var options = options
     if options.disruption == nil {
       options.disruption = PodDisruptionReason(
         reason: "EvictionByEvictionAPI", message: "Eviction API: evicting")
     }
     let deletion = WriteIntent.delete(pod, options)
-    guard var budget = try budgetToSpend(on: pod, in: view) else { return Step([deletion]) }
+    guard var budget = try applicableBudget(on: pod, in: view) else { return WriteStep([deletion]) }
     try checkStatusAllowsEviction(of: budget)
     let allowed = budget.status.disruptionsAllowed
     let desired = max(0, budget.status.desiredHealthy)
@@ -50,7 +50,7 @@ public enum VoluntaryEviction {
     disrupted[pod.meta.name] = .string(now.rfc3339)
     budget.status.disruptedPods = disrupted
     let compared = remaining.prefix(min(Int(desired), comparedPodsMax))
-    return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
+    return WriteStep([budget.update, deletion], guards: compared.map(StepPrecondition.unchanged))
   }
 
   /// Returns how many consecutive evictions the budget allows now.
@@ -65,7 +65,7 @@ public enum VoluntaryEviction {
 
   /// Returns the budget that an eviction is charged to, or nil if evicting the pod is no
   /// disruption.
-  public static func budgetToSpend(
+  public static func applicableBudget(
     on pod: StoredObject, in view: ClusterView
   ) throws(Failure) -> DisruptionBudget? {
     guard let info = pod.pod, !info.isTerminal, info.phase != .pending, !pod.meta.isBeingDeleted

@@ -10,15 +10,15 @@ public enum NamespaceOptInAdmission {
   static func checkAnnotationsAllowed(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
   )
-    throws(Rejection)
+    throws(WriteRejection)
   {
-    guard let path = PodSecurity.podPath(in: attempt.kind) else { return }
+    guard let path = PodSecurity.podTemplateFieldPath(in: attempt.kind) else { return }
     func podAnnotations(in object: JSONObject) -> JSONObject? {
       path.reduce(JSONValue.object(object)) { $0?[$1] }?.object?.metadata.annotations.json
     }
     let namespace = object.metadata.namespace
     for annotation in podAnnotations(in: object)?.members ?? [] {
-      guard case .namespaceLabel(let label)? = ExtensionPermission(of: annotation.name),
+      guard case .namespaceLabel(let label)? = ExtensionKeyPermission(of: annotation.name),
         view[ObjectKey(.namespace, name: namespace)]?.meta.labels[label] != "true",
         annotation.value != attempt.old.flatMap({ podAnnotations(in: $0.json) })?[annotation.name]
       else { continue }
@@ -33,9 +33,10 @@ public enum NamespaceOptInAdmission {
   /// group, unless the namespace allows it. An admission policy may rely on those fields.
   public static func checkUserOverride(
     command: [String], inContainer name: String, of pod: StoredObject, in view: ClusterView
-  ) throws(Rejection) {
-    guard ContainerControl.ExecOptions(command).user != nil,
-      case .namespaceLabel(let label)? = ExtensionPermission(of: ContainerControl.anyUserVariable)
+  ) throws(WriteRejection) {
+    guard DockerCompatibility.ExecOptions(command).user != nil,
+      case .namespaceLabel(let label)? = ExtensionKeyPermission(
+        of: DockerCompatibility.anyUserVariable)
     else { return }
     let spec = CoreV1.Pod(pod).spec
     let setsIdentity =

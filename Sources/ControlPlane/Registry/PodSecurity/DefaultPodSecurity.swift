@@ -20,7 +20,7 @@ public enum DefaultPodSecurity {
 
   /// Rejects the label if its value is invalid, or on a namespace where it would have no effect.
   static func validateDefaultLevelLabel(_ namespace: JSONObject, replacing old: StoredObject?)
-    throws(Rejection)
+    throws(WriteRejection)
   {
     let meta = ObjectMeta(of: namespace)
     guard let text = meta.labels[label], text != old?.meta.labels[label],

@@ -17,7 +17,7 @@ enum PodSecurity {
   ]
 
   /// Returns the path to the pod or pod template in an object, or nil if the kind has none.
-  static func podPath(in kind: Kind) -> [String]? {
+  static func podTemplateFieldPath(in kind: Kind) -> [String]? {
     kind.isCustom ? nil : kind == .pod ? [] : templatePaths[kind.plural]
   }
 
@@ -25,15 +25,15 @@ enum PodSecurity {
   /// Workloads are never rejected, only their pods.
   static func validate(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView,
-    notes: inout AdmissionNotes
-  ) throws(Rejection) {
+    notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) {
     let kind = attempt.kind
     let isEphemeral = attempt.subresource == WriteIntent.Subresource.ephemeralContainers.rawValue
     guard !kind.isCustom, attempt.subresource.isEmpty || isEphemeral else { return }
     if kind == .namespace {
       return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
-    guard let path = podPath(in: kind) else { return }
+    guard let path = podTemplateFieldPath(in: kind) else { return }
     let namespace = object.metadata.namespace
     let labels = PodSecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
     guard !labels.restrictsNothing, let json = path.reduce(JSONValue.object(object), { $0?[$1] })
@@ -69,8 +69,8 @@ enum PodSecurity {
 
   private static func validate(
     namespace: JSONObject, replacing old: StoredObject?, in view: ClusterView,
-    notes: inout AdmissionNotes
-  ) throws(Rejection) {
+    notes: inout AdmissionWarningsAndAnnotations
+  ) throws(WriteRejection) {
     let name = namespace.metadata.name
     try DefaultPodSecurity.validateDefaultLevelLabel(namespace, replacing: old)
     let new = StoredObject(

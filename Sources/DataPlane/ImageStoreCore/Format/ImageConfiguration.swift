@@ -46,11 +46,11 @@ public struct ImageConfiguration: Sendable {
   }
 
   /// Returns the information that containers need to use a stored image.
-  public func makeLocalImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String)
-    -> LocalImage
+  public func makeLocalImage(_ stored: ImageCatalogEntry, layerPath: (ContentDigest) -> String)
+    -> UnpackedImage
   {
     let defaults = document["config"] ?? .null
-    var image = LocalImage(id: stored.id.description)
+    var image = UnpackedImage(id: stored.id.description)
     image.digestName = "\(stored.repository)@\(stored.digest)"
     image.layers = stored.diffIDs.map(layerPath)
     image.sizeBytes = stored.sizeBytes

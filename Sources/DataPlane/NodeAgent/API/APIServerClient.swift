@@ -36,7 +36,8 @@ final class APIServerClient {
 
   /// `completion` is always called asynchronously.
   func requestToken(
-    _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
+    _ request: PodTokenRequest,
+    completion: @escaping (Result<IssuedToken, HostOperationError>) -> Void
   ) {
     send(
       request.call, by: clients?.tokens, request.parseResponse, request.makeFetchFailure, completion
@@ -45,7 +46,7 @@ final class APIServerClient {
 
   /// `completion` is always called asynchronously.
   func fetchSecretData(
-    _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
+    _ key: ObjectKey, completion: @escaping (Result<[String: String], HostOperationError>) -> Void
   ) {
     let request = SecretRequest(key)
     send(
@@ -55,9 +56,9 @@ final class APIServerClient {
 
   private func send<Value>(
     _ call: APICall, by client: HTTPClient?,
-    _ parse: @escaping (Int, Bytes) -> Result<Value, HostFailure>,
-    _ failure: @escaping (String) -> HostFailure,
-    _ completion: @escaping (Result<Value, HostFailure>) -> Void
+    _ parse: @escaping (Int, Bytes) -> Result<Value, HostOperationError>,
+    _ failure: @escaping (String) -> HostOperationError,
+    _ completion: @escaping (Result<Value, HostOperationError>) -> Void
   ) {
     guard let client else {
       let reason = "no API server is configured; start the node agent with --api-servers"
@@ -75,12 +76,12 @@ final class APIServerClient {
   /// Sends a TokenReview or a SubjectAccessReview. `completion` is always called asynchronously.
   func sendReview(
     _ review: NodeAccessReview,
-    completion: @escaping (Result<NodeAccessReview.Result, HostFailure>) -> Void
+    completion: @escaping (Result<NodeAccessReview.Result, HostOperationError>) -> Void
   ) {
-    func parse(status: Int, body: Bytes) -> Result<NodeAccessReview.Result, HostFailure> {
-      Result { () throws(HostFailure) in try review.parseResult(status: status, body: body) }
+    func parse(status: Int, body: Bytes) -> Result<NodeAccessReview.Result, HostOperationError> {
+      Result { () throws(HostOperationError) in try review.parseResult(status: status, body: body) }
     }
-    send(review.call, by: clients?.reviews, parse, { HostFailure($0) }, completion)
+    send(review.call, by: clients?.reviews, parse, { HostOperationError($0) }, completion)
   }
 
   /// Prevents pods from being scheduled to the devices of a driver that was removed from the node.

@@ -83,7 +83,7 @@ public struct CredentialProviders: Sendable {
       Machine.environment.filter { !overridden.contains(variableName($0)) } + provider.environment
     let run = try SubprocessResult(
       program, input: provider.encodeRequest(for: image), timeout: Self.timeout)
-    guard run.hasSucceeded else { throw HostFailure(run.errorSummary) }
+    guard run.hasSucceeded else { throw HostOperationError(run.errorSummary) }
     return try provider.parseResponse(run.output, for: image)
   }
 }

@@ -10,7 +10,7 @@ extension NodeAgent {
     var modules = ContainerHostProperties.ownModules
     // Only root can run containers.
     guard modules.hasAppArmor, Machine.userID == 0 else { return modules }
-    do throws(HostFailure) { try AppArmorProfile.loadDefaultProfile() } catch {
+    do throws(HostOperationError) { try AppArmorProfile.loadDefaultProfile() } catch {
       modules.defaultProfileFailure = error.message
       logger.warn(
         "failed to load the default AppArmor profile; containers that do not specify a profile "

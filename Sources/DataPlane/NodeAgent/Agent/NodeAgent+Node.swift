@@ -12,7 +12,7 @@ extension NodeAgent {
     do throws(Errno) {
       var isolation = try readIsolationSupport()
       var hostInfo = try HostInfo.read(directory: configuration.directory)
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         let runtime = try prerequisiteRunner.findOCIRuntime().get()
         if cni == nil { try PodNetworkRequirements.checkHost() }
         if configuration.runtime == .containers { hostInfo.runtimeVersion = runtime.version }
@@ -45,14 +45,14 @@ extension NodeAgent {
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
       report.images = prerequisiteRunner.images.listImages().map(NodeReport.Image.init)
-      if configuration.runtime == .containers { try describeStorageAndPlugins(in: &report) }
+      if configuration.runtime == .containers { try setStorageAndPluginStatus(in: &report) }
       host.enqueue(.nodeReport(report))
     } catch {
       logger.error("failed to read the host information for the node status", ["error": error])
     }
   }
 
-  private func describeStorageAndPlugins(in report: inout NodeReport) throws(Errno) {
+  private func setStorageAndPluginStatus(in report: inout NodeReport) throws(Errno) {
     let space = try Files.fileSystemSpace(configuration.directory)
     let deleted = DeletedVolumeStore(in: NodeDirectory(configuration.directory).volumesPath)
     report.reservableBytes = VolumeSpaceCheck(space, freeing: deleted.reservedBytes).bytesMax

@@ -11,8 +11,8 @@ public import StoreClient
 /// performs its I/O: files, directory watches, supervisor processes and connections.
 ///
 ///     StoreEffectExecutor ---\                 /--> StoreEffectExecutor
-///     ProcessRuntime ---------+--> AgentCore --+--> ProcessRuntime
-///     PodPrerequisiteRunner --|                |--> PodPrerequisiteRunner
+///     HostPodRuntime ---------+--> AgentCore --+--> HostPodRuntime
+///     PodPrerequisiteExecutor --|                |--> PodPrerequisiteExecutor
 ///     PressureMonitor --------|                |--> PressureMonitor
 ///     NetworkPolicyEnforcer --|                |--> NetworkPolicyEnforcer
 ///     reportNodeStatus() ----/                  \--> lease file, session file, log
@@ -22,7 +22,7 @@ public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
   let logger: Logger
-  let prerequisiteRunner: PodPrerequisiteRunner
+  let prerequisiteRunner: PodPrerequisiteExecutor
   private let loop: EventLoop
   private let storeCaller: StoreEffectExecutor
   private let pressureMonitor: PressureMonitor
@@ -32,7 +32,7 @@ public final class NodeAgent {
   let policies: NetworkPolicyEnforcer?
   let registration: NodeRegistrationWatch
   private let lock: FileDescriptor
-  private var runtime: ProcessRuntime?
+  private var runtime: HostPodRuntime?
   private(set) var agentPort: KubeletAPIServer?
   private var manifests: StaticPodManifestWatcher?
   private var reportTimer: RepeatingTimer?
@@ -99,10 +99,10 @@ public final class NodeAgent {
       try Files.makeDirectories(configuration.podsDirectory)
       // Spread the pod directories over the file system's block groups. Otherwise all pods share
       // one group, where allocating an inode must skip all recently deleted ones.
-      Files.markAsTopDirectory(in: configuration.podsDirectory)
+      Files.setExt4TopDirectoryFlag(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
-      prerequisiteRunner = try PodPrerequisiteRunner(configuration, loop: loop, logger: logger) {
+      prerequisiteRunner = try PodPrerequisiteExecutor(configuration, loop: loop, logger: logger) {
         uid, event in
         guard case .host(.addresses(let addresses)) = event, let policies else {
           return host.enqueue(.prerequisite(uid: uid, event))
@@ -126,15 +126,15 @@ public final class NodeAgent {
     host.onStep = { [weak self] _ in
       // Lets clients that follow a log detect that the container has exited.
       self?.agentPort?.observedStateChanged()
-      self?.metrics.coreDidStep()
+      self?.metrics.recordPodStartDurations()
     }
   }
 
   /// Recovers the pods of the previous agent, and runs until `stop`.
   public func start() throws(Failure) {
-    let runtime: ProcessRuntime
+    let runtime: HostPodRuntime
     do throws(Errno) {
-      runtime = try ProcessRuntime(configuration, archive: archive, loop: loop, logger: logger) {
+      runtime = try HostPodRuntime(configuration, archive: archive, loop: loop, logger: logger) {
         [weak self, host, metrics] events in
         for case .observed(let uid, _, _) in events {
           self?.limitParentCgroup()
@@ -162,7 +162,7 @@ public final class NodeAgent {
     reportNodeStatus()
     pressureMonitor.start()
     var recoveredState = AgentCore.RecoveredState(lease: savedLease(), pods: pods)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       recoveredState.stagedVolumes = Set(
         try MountRecords(of: NodeDirectory(configuration.directory)).listNames())
     } catch {
@@ -264,11 +264,11 @@ public final class NodeAgent {
   // MARK: - Effects
 
   private func perform(_ effect: AgentCore.Effect) {
-    policies?.observe(effect)
+    policies?.trackPodChanges(effect)
     switch effect {
     case .store(let effect): storeCaller.perform(effect)
     case .runtime(let command):
-      metrics.observe(command)
+      metrics.recordRuntimeCommand(command)
       runtime?.perform(command)
     case .prerequisite(let uid, let command): prerequisiteRunner.perform(command, for: uid)
     case .volume(let name, let operation):

@@ -2,11 +2,11 @@ import Linux
 public import NodeAgentCore
 
 extension NodeDirectory {
-  public struct HostReleaseResult {
+  public struct HostCleanupResult {
     /// Failures that may have left a process or mount that only the node's directory lists.
-    public var failures: [HostFailure] = []
+    public var failures: [HostOperationError] = []
     /// Failures to detach a pod's network. The pod's links were still removed with its namespace.
-    public var networkFailures: [HostFailure] = []
+    public var networkFailures: [HostOperationError] = []
   }
 
   /// Releases all host resources of the node's pods: processes, cgroups, network links, nftables
@@ -14,21 +14,21 @@ extension NodeDirectory {
   ///
   /// The agent and the supervisors must not be running. A failure for one pod does not affect the
   /// others, and the call is idempotent.
-  public func releaseHostResources() -> HostReleaseResult {
+  public func releaseHostResources() -> HostCleanupResult {
     let network = PodNetwork(NetworkSettings(), nodeDirectory: path)
-    var result = HostReleaseResult()
-    do throws(HostFailure) {
+    var result = HostCleanupResult()
+    do throws(HostOperationError) {
       for pod in try listPodDirectories() {
         releasePodResources(pod, from: network, recordingFailuresIn: &result)
       }
       try ExternalVolumeMounter.detachAll(of: self)
       for volume in try listLocalVolumes() { try volume.unmount() }
       try network.removeTablesAndRoutes()
-      try withHostFailure(to: "remove the nftables table for network policies") {
+      try mapErrnoToHostFailure(to: "remove the nftables table for network policies") {
         () throws(Errno) in
         try KernelPolicyTable.removeTables(nodeDirectory: path)
       }
-      try ShutdownFiles(self).cancelRequest()
+      try NodeShutdownFiles(self).cancelRequest()
     } catch {
       result.failures.append(error)
     }
@@ -37,20 +37,20 @@ extension NodeDirectory {
 
   private func releasePodResources(
     _ pod: PodDirectory, from network: PodNetwork,
-    recordingFailuresIn result: inout HostReleaseResult
+    recordingFailuresIn result: inout HostCleanupResult
   ) {
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try ContainerCleanup.removeAllContainers(pod)
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         try network.detach(pod)
       } catch {
         // Continue anyway, because a CNI plugin whose daemon ran as a pod can no longer succeed.
-        result.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
+        result.networkFailures.append(HostOperationError("pod \(pod.uid): \(error.message)"))
       }
       try VolumeDirectories(pod).unmountAll()
       try PodSandbox(pod).releaseNamespaces()
     } catch {
-      result.failures.append(HostFailure("pod \(pod.uid): \(error.message)"))
+      result.failures.append(HostOperationError("pod \(pod.uid): \(error.message)"))
     }
   }
 }

@@ -41,7 +41,7 @@ public struct NodeDirectory: Sendable {
   public static var defaultRuntime: RuntimeClass { Machine.userID == 0 ? .containers : .process }
 
   /// Returns the runtime that the node last used, or the default for a new node.
-  public func readRuntimeClass() throws(HostFailure) -> RuntimeClass {
+  public func readRuntimeClass() throws(HostOperationError) -> RuntimeClass {
     guard Files.exists(runtimePath) else {
       // A used directory without this file is from a release that had no containers.
       guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
@@ -49,15 +49,15 @@ public struct NodeDirectory: Sendable {
     }
     let contents = try HostFiles.read(runtimePath).text
     guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot determine how this node runs pods: the file \(runtimePath) is invalid; "
           + "start the node agent with --runtime containers or --runtime process")
     }
     return runtime
   }
 
-  public func saveRuntime(_ runtime: RuntimeClass) throws(HostFailure) {
-    try withHostFailure(to: "write \(runtimePath)") { () throws(Errno) in
+  public func saveRuntime(_ runtime: RuntimeClass) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "write \(runtimePath)") { () throws(Errno) in
       let contents = Bytes(runtime.rawValue + "\n")
       // Skip an unnecessary write, because the agent must be able to start on a full disk.
       if Files.exists(runtimePath), try Files.read(runtimePath) == contents { return }
@@ -66,8 +66,8 @@ public struct NodeDirectory: Sendable {
   }
 
   /// Returns the reason why containers cannot run from this directory, or nil if they can.
-  public func containerSupportError() -> HostFailure? {
-    do throws(HostFailure) {
+  public func containerSupportError() -> HostOperationError? {
+    do throws(HostOperationError) {
       _ = try OCIRuntime.find(nodeDirectory: path).get()
       try PodNetworkRequirements.checkHost()
       return nil
@@ -76,13 +76,13 @@ public struct NodeDirectory: Sendable {
     }
   }
 
-  func listLocalVolumes() throws(HostFailure) -> [LocalVolume] {
+  func listLocalVolumes() throws(HostOperationError) -> [LocalVolume] {
     guard Files.exists(volumesPath) else { return [] }
     let names = try HostFiles.list(volumesPath).filter { $0 != DeletedVolumeStore.directoryName }
     return names.map { LocalVolume($0, of: self) }
   }
 
-  public func listPodDirectories() throws(HostFailure) -> [PodDirectory] {
+  public func listPodDirectories() throws(HostOperationError) -> [PodDirectory] {
     guard Files.exists(podsPath) else { return [] }
     return try HostFiles.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
   }

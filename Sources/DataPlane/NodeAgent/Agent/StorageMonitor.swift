@@ -23,9 +23,9 @@ final class StorageMonitor {
     timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in
       guard let self, !exchange(&isChecking, with: true) else { return }
       let (pods, directory, lock) = (pods(), configuration.directory, configuration.lockPath)
-      loop.offload(to: worker) {
-        ProcessProblems.set(Self.findFullClaims(of: pods, beside: directory), of: "volumes")
-        return Files.writeFailure(ofExisting: lock).map {
+      loop.runInBackground(to: worker) {
+        ProcessProblemsFile.set(Self.findFullClaims(of: pods, beside: directory), of: "volumes")
+        return Files.openForWritingError(ofExisting: lock).map {
           "the disk of \(directory) is not writable: \($0.description.lowercased())"
         }
       } completion: { [weak self] (problem: String?) in

@@ -10,7 +10,7 @@ final class SupervisorProcesses {
   private let loop: EventLoop
   private let logger: Logger
   private let children = ChildReaper()
-  private var template: SupervisorTemplateClient?
+  private var template: SupervisorForkServerClient?
   /// The pods whose supervisor is a child of this agent.
   private var podsWithChild: Set<PodDirectory> = []
   /// The supervisors that a previous agent started.
@@ -37,7 +37,7 @@ final class SupervisorProcesses {
   /// `onExit` is called once, synchronously if the supervisor cannot be started.
   func startSupervisor(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
-      let pid = try ensureTemplateProcess(in: Files.directory(of: pod.path)).startSupervisor(
+      let pid = try ensureForkServer(in: Files.directory(of: pod.path)).startSupervisor(
         for: pod)
       podsWithChild.insert(pod)
       children.watch(pid) { [self] exit in
@@ -46,7 +46,7 @@ final class SupervisorProcesses {
       }
     } catch {
       // A late response must not be mistaken for the response to the next request.
-      stopTemplateProcess()
+      stopForkServer()
       logger.error(
         "failed to start a pod supervisor (the process that runs a pod's containers)",
         ["pod": pod.uid, "error": error])
@@ -54,17 +54,18 @@ final class SupervisorProcesses {
     }
   }
 
-  private func ensureTemplateProcess(in podsDirectory: String) throws(Errno)
-    -> SupervisorTemplateClient
+  private func ensureForkServer(in podsDirectory: String) throws(Errno)
+    -> SupervisorForkServerClient
   {
     if let template { return template }
-    let started = try SupervisorTemplateClient(executable: executable, podsDirectory: podsDirectory)
+    let started = try SupervisorForkServerClient(
+      executable: executable, podsDirectory: podsDirectory)
     template = started
     children.watch(started.process.pid) { [self] _ in template = nil }
     return started
   }
 
-  private func stopTemplateProcess() {
+  private func stopForkServer() {
     guard let process = template.take()?.process else { return }
     children.unwatch(process.pid)
     do throws(Errno) {
@@ -171,7 +172,7 @@ final class SupervisorProcesses {
   }
 
   func close() {
-    stopTemplateProcess()
+    stopForkServer()
     for pod in adopted.keys { unwatch(pod) }
   }
 

@@ -17,8 +17,8 @@ public struct NodeBridge {
     self.layout = layout
   }
 
-  public func lookUpOwner() throws(HostFailure) -> Owner {
-    try withHostFailure(to: "look up the bridge \(BridgeLayout.name)") { () throws(Errno) in
+  public func lookUpOwner() throws(HostOperationError) -> Owner {
+    try mapErrnoToHostFailure(to: "look up the bridge \(BridgeLayout.name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       guard let link = try kernel.link(named: BridgeLayout.name) else { return .nobody }
       return link.hardwareAddress == layout.hardwareAddress ? .thisCluster : .anotherCluster
@@ -26,8 +26,8 @@ public struct NodeBridge {
   }
 
   /// Creates the bridge and its NAT rules. If two clusters try concurrently, one fails.
-  public func create(excluding internalRanges: [IPRange]) throws(HostFailure) {
-    try withHostFailure(to: "create the bridge \(BridgeLayout.name)") { () throws(Errno) in
+  public func create(excluding internalRanges: [IPRange]) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "create the bridge \(BridgeLayout.name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       let request = NetworkLink.addBridgeRequest(
         named: BridgeLayout.name, hardwareAddress: layout.hardwareAddress,
@@ -42,7 +42,7 @@ public struct NodeBridge {
   }
 
   /// Reinstalls the NAT rules if a firewall reload has flushed them. Returns whether it did.
-  public func restoreNAT(excluding internalRanges: [IPRange]) throws(HostFailure) -> Bool {
+  public func restoreNAT(excluding internalRanges: [IPRange]) throws(HostOperationError) -> Bool {
     var isIntact = true
     for range in layout.ranges where try !Self.natTable(range.family).exists() { isIntact = false }
     guard !isIntact, try lookUpOwner() == .thisCluster else { return false }
@@ -51,9 +51,9 @@ public struct NodeBridge {
   }
 
   /// Bind-mounts the host's network namespace, so that processes of additional nodes can enter it.
-  public func mountHostNamespace(at path: String) throws(HostFailure) {
+  public func mountHostNamespace(at path: String) throws(HostOperationError) {
     guard !Mounts.isMountPoint(path) else { return }
-    try withHostFailure(to: "bind-mount the host's network namespace at \(path)") {
+    try mapErrnoToHostFailure(to: "bind-mount the host's network namespace at \(path)") {
       () throws(Errno) in
       try Files.open(path, [.read, .create]).close()
       try Mounts.mount("/proc/thread-self/ns/net", at: path, .bind)
@@ -61,9 +61,9 @@ public struct NodeBridge {
   }
 
   /// Creates a node's network namespace, mounts it at `namespace` and connects it to the bridge.
-  public func connect(node index: Int, at namespace: String) throws(HostFailure) {
+  public func connect(node index: Int, at namespace: String) throws(HostOperationError) {
     let port = layout.bridgePort(ofNode: index)
-    try withHostFailure(to: "connect the network namespace \(namespace) to the bridge") {
+    try mapErrnoToHostFailure(to: "connect the network namespace \(namespace) to the bridge") {
       () throws(Errno) in
       if !Mounts.isMountPoint(namespace) {
         // A leftover link belongs to a namespace that can no longer be entered.
@@ -91,11 +91,11 @@ public struct NodeBridge {
     }
   }
 
-  public func disconnect(node index: Int) throws(HostFailure) {
+  public func disconnect(node index: Int) throws(HostOperationError) {
     try removeLink(layout.bridgePort(ofNode: index).name)
   }
 
-  public func remove() throws(HostFailure) {
+  public func remove() throws(HostOperationError) {
     for family in IPFamily.allCases { try Self.natTable(family).remove() }
     try removeLink(BridgeLayout.name)
   }
@@ -104,7 +104,7 @@ public struct NodeBridge {
     NFTable(name: BridgeLayout.table, family: family)
   }
 
-  private func installNAT(excluding internalRanges: [IPRange]) throws(HostFailure) {
+  private func installNAT(excluding internalRanges: [IPRange]) throws(HostOperationError) {
     for range in layout.ranges {
       try Self.natTable(range.family).loadScript(
         layout.masqueradeScript(for: range, excluding: internalRanges))
@@ -138,8 +138,8 @@ public struct NodeBridge {
     return try kernel.existingLink(named: name)
   }
 
-  private func removeLink(_ name: String) throws(HostFailure) {
-    try withHostFailure(to: "remove the network interface \(name)") { () throws(Errno) in
+  private func removeLink(_ name: String) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "remove the network interface \(name)") { () throws(Errno) in
       try NetlinkSocket.removeLink(named: name)
     }
   }

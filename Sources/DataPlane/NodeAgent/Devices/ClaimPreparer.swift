@@ -22,7 +22,7 @@ final class ClaimPreparer: Sendable {
 
   static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(claimsFilePath(of: pod)) }
 
-  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure)
+  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostOperationError)
     -> [String]
   {
     guard !uses.isEmpty else { return [] }
@@ -30,14 +30,14 @@ final class ClaimPreparer: Sendable {
     // Check the drivers before recording the claims, so that deleting the pod does not wait for a
     // driver that never registered.
     for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try findDriver(named: name) }
-    try recordsLock.withLock { _ throws(HostFailure) in
+    try recordsLock.withLock { _ throws(HostOperationError) in
       guard try Self.readClaims(of: pod) != claims else { return }
       for other in try self.readAllClaims(excluding: pod) {
         // Check for conflicts, because the scheduler reuses the devices of a force-deleted pod
         // while that pod may still be running.
         guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first
         else { continue }
-        throw HostFailure(
+        throw HostOperationError(
           "the device \(device) is still prepared for the ResourceClaim \(other.namespace)/\(other.name), whose pod has not been removed"
         )
       }
@@ -46,7 +46,7 @@ final class ClaimPreparer: Sendable {
     var devices: [String] = []
     for use in uses {
       for name in use.claim.drivers.sorted() {
-        devices += try driverLock(of: name).withLock { _ throws(HostFailure) -> [String] in
+        devices += try driverLock(of: name).withLock { _ throws(HostOperationError) -> [String] in
           let driver = try findDriver(named: name)
           return try driver.cdiDevices(
             in: client.send(driver.prepareCall(use.claim), to: driver.socket), for: use)
@@ -57,10 +57,10 @@ final class ClaimPreparer: Sendable {
   }
 
   /// Unprepares the claims that no other pod uses, after the pod's containers have been removed.
-  func unprepareClaims(_ pod: PodDirectory) throws(HostFailure) {
+  func unprepareClaims(_ pod: PodDirectory) throws(HostOperationError) {
     var remaining = try Self.readClaims(of: pod)
     while let claim = remaining.popLast() {
-      try withDriverLocks(of: claim.drivers.sorted()[...]) { () throws(HostFailure) in
+      try withDriverLocks(of: claim.drivers.sorted()[...]) { () throws(HostOperationError) in
         if try !readAllClaims(excluding: pod).contains(where: { $0.uid == claim.uid }) {
           for name in claim.drivers.sorted() {
             let driver = try findDriver(named: name)
@@ -75,11 +75,13 @@ final class ClaimPreparer: Sendable {
 
   /// Runs `body` while holding the locks of these drivers. The recursion is bounded, because a
   /// claim has at most 32 drivers.
-  private func withDriverLocks(of names: ArraySlice<String>, _ body: () throws(HostFailure) -> Void)
-    throws(HostFailure)
+  private func withDriverLocks(
+    of names: ArraySlice<String>, _ body: () throws(HostOperationError) -> Void
+  )
+    throws(HostOperationError)
   {
     guard let name = names.first else { return try body() }
-    try driverLock(of: name).withLock { _ throws(HostFailure) in
+    try driverLock(of: name).withLock { _ throws(HostOperationError) in
       try withDriverLocks(of: names.dropFirst(), body)
     }
   }
@@ -92,17 +94,17 @@ final class ClaimPreparer: Sendable {
     }
   }
 
-  private func findDriver(named name: String) throws(HostFailure) -> DRADriver {
+  private func findDriver(named name: String) throws(HostOperationError) -> DRADriver {
     let found: DRADriver? = try client.waitSynchronously { [registry] in
       registry.value.findDRADriver(named: name, completion: $0)
     }
     guard let found else {
-      throw HostFailure("the DRA driver \(name) is not registered; check that it is running")
+      throw HostOperationError("the DRA driver \(name) is not registered; check that it is running")
     }
     return found
   }
 
-  private func readAllClaims(excluding pod: PodDirectory) throws(HostFailure)
+  private func readAllClaims(excluding pod: PodDirectory) throws(HostOperationError)
     -> [PodResourceClaimAllocation]
   {
     Array(try node.listPodDirectories().filter { $0.uid != pod.uid }.map(Self.readClaims).joined())
@@ -110,16 +112,16 @@ final class ClaimPreparer: Sendable {
 
   private static func claimsFilePath(of pod: PodDirectory) -> String { pod.path + "/claims" }
 
-  private static func readClaims(of pod: PodDirectory) throws(HostFailure)
+  private static func readClaims(of pod: PodDirectory) throws(HostOperationError)
     -> [PodResourceClaimAllocation]
   {
     try readStateFile(claimsFilePath(of: pod), PodResourceClaimAllocation.decode) ?? []
   }
 
   private static func write(_ claims: [PodResourceClaimAllocation], for pod: PodDirectory)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
-    try withHostFailure(to: "write \(claimsFilePath(of: pod))") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "write \(claimsFilePath(of: pod))") { () throws(Errno) in
       guard !claims.isEmpty else { return try Files.remove(claimsFilePath(of: pod)) }
       try Files.replace(claimsFilePath(of: pod), with: PodResourceClaimAllocation.encode(claims))
     }

@@ -22,13 +22,13 @@ final class DeviceAllocator: Sendable {
 
   /// Prepares the devices for one start of a container. `cdiDevices` come from its claims.
   func allocate(_ request: DeviceRequest, cdiDevices: [String], for pod: PodDirectory)
-    throws(HostFailure) -> ContainerEdits
+    throws(HostOperationError) -> ContainerEdits
   {
     var edits =
       cdiDevices.isEmpty
       ? ContainerEdits() : try Self.readCDISpecs().containerEdits(for: cdiDevices)
     for resource in plugins.resources.intersection(request.counts.keys).sorted() {
-      let allocation = try lock.withLock { _ throws(HostFailure) -> DeviceAllocation in
+      let allocation = try lock.withLock { _ throws(HostOperationError) -> DeviceAllocation in
         try self.ensureAllocation(of: resource, request, for: pod)
       }
       if allocation.requiresPreStart, case let plugin = try plugins.plugin(for: resource),
@@ -43,16 +43,16 @@ final class DeviceAllocator: Sendable {
     return edits
   }
 
-  static func releaseDevices(_ pod: PodDirectory) throws(HostFailure) {
-    try withHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
+  static func releaseDevices(_ pod: PodDirectory) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
       try Files.removeIfExists(allocationsFilePath(of: pod))
     }
   }
 
   private func ensureAllocation(
     of resource: String, _ request: DeviceRequest, for pod: PodDirectory
-  ) throws(HostFailure) -> DeviceAllocation {
-    let boot = try withHostFailure(to: "read the boot ID", HostIdentity.bootID)
+  ) throws(HostOperationError) -> DeviceAllocation {
+    let boot = try mapErrnoToHostFailure(to: "read the boot ID", HostIdentity.bootID)
     let podAllocations = try Self.readAllocations(of: pod)
     let existing = podAllocations.first {
       $0.container == request.container && $0.resource == resource
@@ -79,16 +79,16 @@ final class DeviceAllocator: Sendable {
 
   private static func allocationsFilePath(of pod: PodDirectory) -> String { pod.path + "/devices" }
 
-  private static func readAllocations(of pod: PodDirectory) throws(HostFailure)
+  private static func readAllocations(of pod: PodDirectory) throws(HostOperationError)
     -> [DeviceAllocation]
   {
     try readStateFile(allocationsFilePath(of: pod), DeviceAllocation.decode) ?? []
   }
 
-  private static func readCDISpecs() throws(HostFailure) -> CDISpecs {
+  private static func readCDISpecs() throws(HostOperationError) -> CDISpecs {
     var specs = CDISpecs()
     for directory in CDISpecs.directories where Files.exists(directory) {
-      try withHostFailure(to: "read the CDI files in \(directory)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "read the CDI files in \(directory)") { () throws(Errno) in
         for name in try Files.list(directory).sorted()
         where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
           guard let bytes = try Files.readIfExists("\(directory)/\(name)") else { continue }

@@ -45,8 +45,8 @@ final class DevicePluginRegistrationServer: HTTPServerDelegate {
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
-    loop.offload(to: workers) { [plugins, directory] in
-      Result { () throws(HostFailure) in
+    loop.runInBackground(to: workers) { [plugins, directory] in
+      Result { () throws(HostOperationError) in
         let (resource, endpoint) = try DevicePlugin.parseRegistration(
           PluginMessage(decoding: message))
         try plugins.connect(resource: resource, socket: "\(directory)/\(endpoint)")

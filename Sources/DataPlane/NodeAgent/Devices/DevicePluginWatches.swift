@@ -47,7 +47,7 @@ final class DevicePluginWatches {
 
   private func updateDevices(_ resource: String, with bytes: Bytes) {
     let before = deviceCount(of: resource)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try connected[resource]?.plugin.updateDevices(PluginMessage(decoding: bytes))
     } catch {
       return disconnect(resource, because: error.message)

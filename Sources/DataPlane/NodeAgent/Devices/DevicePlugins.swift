@@ -27,13 +27,13 @@ final class DevicePlugins: Sendable {
 
   var resources: Set<String> { known.withLock { $0 } }
 
-  func connect(resource: String, socket: String) throws(HostFailure) {
+  func connect(resource: String, socket: String) throws(HostOperationError) {
     guard resource.contains(byte: "/"), !resource.contains(bytes: "kubernetes.io/"),
       NameSyntax.validateQualifiedName(resource).isEmpty
-    else { throw HostFailure("\"\(resource)\" is not the name of an extended resource") }
+    else { throw HostOperationError("\"\(resource)\" is not the name of an extended resource") }
     let plugin = DevicePlugin(
       socket: socket, options: try client.send(DevicePlugin.optionsCall, to: socket))
-    try writing.withLock { _ throws(HostFailure) in
+    try writing.withLock { _ throws(HostOperationError) in
       guard !resources.contains(resource) else { return }
       let text = resources.union([resource]).sorted().map { $0 + "\n" }.joined()
       try HostFiles.replace(file, with: Bytes(text))
@@ -43,12 +43,12 @@ final class DevicePlugins: Sendable {
   }
 
   /// Throws if the plugin is not connected.
-  func plugin(for resource: String) throws(HostFailure) -> DevicePlugin {
+  func plugin(for resource: String) throws(HostOperationError) -> DevicePlugin {
     let plugin: DevicePlugin? = try client.waitSynchronously { [watches] in
       $0(watches.value.plugin(for: resource))
     }
     guard let plugin else {
-      throw HostFailure(
+      throw HostOperationError(
         "the device plugin for \(resource) is not registered; check that it is running")
     }
     return plugin

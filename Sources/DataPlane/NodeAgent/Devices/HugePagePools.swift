@@ -24,14 +24,14 @@ enum HugePagePools {
   /// Creates a container's cgroup with its limits. Sizes that it did not request get 0.
   static func createLimitedCgroup(
     group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     let sizes = pageCountsBySize(hierarchy).filter { $0.value > 0 }.keys
     if let missing = limits.keys.sorted().first(where: { !sizes.contains($0) }) {
-      throw HostFailure("the node has no \(HugePages.resourceName(pageBytes: missing))")
+      throw HostOperationError("the node has no \(HugePages.resourceName(pageBytes: missing))")
     }
     guard !sizes.isEmpty, let mount = hugetlbMountPoint(in: hierarchy) else { return }
     let (group, isV2) = (mount + path, mount == hierarchy.unifiedMount)
-    try withHostFailure(to: "set the huge page limits in \(group)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "set the huge page limits in \(group)") { () throws(Errno) in
       try Files.makeDirectories(group, mode: 0o755)
       let failures = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group))
       if let failure = failures.first { throw failure.cause }

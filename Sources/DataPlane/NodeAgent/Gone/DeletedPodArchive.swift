@@ -102,7 +102,7 @@ final class DeletedPodArchive {
     runOnWorker("save the status history of pods") { directory in
       for (uid, history) in changed { try directory.save(history, of: uid) }
     }
-    loop.offload(to: worker, {}, completion: { completion() })
+    loop.runInBackground(to: worker, {}, completion: { completion() })
   }
 
   // MARK: - Deleted pods
@@ -124,7 +124,7 @@ final class DeletedPodArchive {
   ) {
     guard searchCount < Self.searchesMax else { return completion(.failure(.busy)) }
     searchCount += 1
-    loop.offload(to: worker) { [directory] in
+    loop.runInBackground(to: worker) { [directory] in
       Result { () throws(Errno) in try directory.search(query) }
     } completion: { [self] result in
       searchCount -= 1
@@ -156,7 +156,7 @@ final class DeletedPodArchive {
     _ action: String, _ body: @escaping @Sendable (DeletedPodDirectory) throws -> Value,
     then completion: @escaping (Value) -> Void = { _ in }
   ) {
-    loop.offload(to: worker) { [directory] in
+    loop.runInBackground(to: worker) { [directory] in
       Result { try body(directory) }
     } completion: { [logger] result in
       switch result {

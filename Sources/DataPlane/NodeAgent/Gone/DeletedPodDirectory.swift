@@ -108,7 +108,7 @@ struct DeletedPodDirectory: Sendable {
   private static func readLastLogLines(of path: String) -> Bytes {
     var text = ByteBuffer()
     do throws(Errno) {
-      try LogFileReader(path: path, tailLines: LogTail.linesMax).decodeRest(into: &text)
+      try LogFileReader(path: path, tailLines: LogTail.linesMax).decodeRemainingLines(into: &text)
     } catch {
       text.write(Bytes("(the log cannot be read: \(error))\n"))
     }

@@ -98,7 +98,7 @@ final class LogFileReader {
   }
 
   /// Writes the container's output in the rest of the log to `text`, without the CRI prefixes.
-  func decodeRest(into text: inout ByteBuffer) throws(Errno) {
+  func decodeRemainingLines(into text: inout ByteBuffer) throws(Errno) {
     var lines = CRILogDecoder(ContainerLogOptions())
     while case let bytes = try readNextChunk(), !bytes.isEmpty { lines.append(bytes, into: &text) }
   }

@@ -75,9 +75,9 @@ final class PodLogDirectories {
 
 extension NodeDirectory {
   /// Removes the container logs of all pods of this node. The node must be stopped.
-  public func removeContainerLogs() throws(HostFailure) {
+  public func removeContainerLogs() throws(HostOperationError) {
     let pods = try resolved.listPodDirectories()
-    try withHostFailure(to: "remove the container logs of \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove the container logs of \(path)") { () throws(Errno) in
       for pod in pods { try PodLogFiles(pod).removeAllLogs() }
       for pod in try DeletedPodDirectory(of: self).pendingDirectories() {
         try PodLogFiles(pod).removeAllLogs()

@@ -61,7 +61,7 @@ final class AgentMetrics {
     ).increment()
   }
 
-  func countProbeResult(_ outcome: ContainerCallResult, of call: ContainerCall) {
+  func countProbeResult(_ outcome: ProbeOrHookResult, of call: ProbeOrHookCall) {
     probes.countResult(outcome, of: call, in: host.core)
   }
 
@@ -72,7 +72,7 @@ final class AgentMetrics {
     return registry.render()
   }
 
-  func observe(_ command: PodRuntimeCommand) {
+  func recordRuntimeCommand(_ command: PodRuntimeCommand) {
     switch command {
     case .saveSpec(let uid, _):
       if firstSeenTimes[uid] == nil, !host.core.haveAllContainersStarted(uid) {
@@ -90,7 +90,7 @@ final class AgentMetrics {
   }
 
   /// Call this after each `AgentCore.step`, which has then processed the changed observed states.
-  func coreDidStep() {
+  func recordPodStartDurations() {
     for uid in exchange(&changedPods, with: []) where host.core.haveAllContainersStarted(uid) {
       guard let firstSeen = firstSeenTimes.removeValue(forKey: uid) else { continue }
       startDurations.observe(Machine.now() - firstSeen)

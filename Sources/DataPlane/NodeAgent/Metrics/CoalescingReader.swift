@@ -19,7 +19,7 @@ final class CoalescingReader<Value: Sendable> {
   ) {
     waiting.append(completion)
     guard waiting.count == 1 else { return }
-    loop.offload(to: worker) {
+    loop.runInBackground(to: worker) {
       Result(catching: work)
     } completion: { [self] result in
       for completion in exchange(&waiting, with: []) { completion(result) }

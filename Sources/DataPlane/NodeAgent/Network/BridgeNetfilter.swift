@@ -17,16 +17,18 @@ final class BridgeNetfilter: Sendable {
   /// Whether pods use a bridge, but the kernel does not have the sysctls.
   var isUnavailable: Bool { isNeeded.withLock { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
-  func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
+  func enableIfNeeded(_ chain: CNIChain?) throws(HostOperationError) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.withLock { $0 = true }
     try enableSysctls()
   }
 
-  func enableSysctls() throws(HostFailure) {
+  func enableSysctls() throws(HostOperationError) {
     guard isNeeded.withLock({ $0 }) else { return }
     for path in Self.sysctlPaths where Files.exists(path) {
-      try withHostFailure(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }
+      try mapErrnoToHostFailure(to: "write \(path)") { () throws(Errno) in
+        try Files.enableSysctl(path)
+      }
     }
   }
 }

@@ -49,7 +49,7 @@ final class CNIMonitor {
   private func updateStatus() {
     guard let due = statusDue, problem != nil || due <= Machine.now() else { return }
     statusDue = nil
-    loop.offload(
+    loop.runInBackground(
       to: workers, { [network] in network.readinessProblem() },
       completion: { [self] current in
         statusDue = Machine.now() + Self.statusInterval
@@ -63,7 +63,7 @@ final class CNIMonitor {
   private func runMaintenanceIfDue() {
     guard problem == nil, let due = maintenanceDue, due <= Machine.now() else { return }
     maintenanceDue = nil
-    loop.offload(
+    loop.runInBackground(
       to: workers, { [network] in network.runMaintenance() },
       completion: { [self] outcome in
         maintenanceDue = Machine.now() + Self.maintenanceInterval

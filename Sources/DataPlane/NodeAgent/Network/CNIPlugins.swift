@@ -17,14 +17,14 @@ struct CNIPlugins {
   /// for each pod, because a network add-on usually writes its file while the node is running.
   static func readConfiguredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
-  ) throws(HostFailure) -> CNIChain? {
+  ) throws(HostOperationError) -> CNIChain? {
     guard let directory = settings.cniConfigurationDirectory else { return nil }
-    let names = try withHostFailure(to: "list the CNI configurations in \(directory)") {
+    let names = try mapErrnoToHostFailure(to: "list the CNI configurations in \(directory)") {
       () throws(Errno) in
       try Files.list(directory)
     }
     guard let name = CNIChain.selectConfigurationFile(among: names) else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(directory) has no .conflist, .conf or .json file; add a CNI network configuration to "
           + "that directory")
     }
@@ -34,17 +34,17 @@ struct CNIPlugins {
       bandwidth: pod?.bandwidth ?? PodBandwidth(), settings: settings)
   }
 
-  func runAddCommand() throws(HostFailure) -> PodNetworkResult {
+  func runAddCommand() throws(HostOperationError) -> PodNetworkResult {
     var result: PodNetworkResult?
     for plugin in chain.plugins {
       let output = try runPlugin(plugin, .add, input: plugin.podCommandInput(previous: result))
       do { result = try PodNetworkResult(decoding: output) } catch {
-        throw HostFailure(
+        throw HostOperationError(
           "the CNI plugin \(plugin.type) did not return valid JSON for the ADD command")
       }
     }
     guard let result, !result.addresses.isEmpty else {
-      throw HostFailure(
+      throw HostOperationError(
         "the CNI plugins did not assign an IP address to the pod's interface \(PodLink.defaultPodInterface)"
       )
     }
@@ -52,7 +52,7 @@ struct CNIPlugins {
   }
 
   /// `result` is nil if ADD never succeeded.
-  func runDeleteCommand(_ result: PodNetworkResult?) throws(HostFailure) {
+  func runDeleteCommand(_ result: PodNetworkResult?) throws(HostOperationError) {
     for plugin in chain.plugins.reversed() {
       do {
         _ = try runPlugin(plugin, .delete, input: plugin.podCommandInput(previous: result))
@@ -64,14 +64,14 @@ struct CNIPlugins {
     }
   }
 
-  func runCheckCommand(_ result: PodNetworkResult) throws(HostFailure) {
+  func runCheckCommand(_ result: PodNetworkResult) throws(HostOperationError) {
     for plugin in chain.plugins {
       _ = try runPlugin(plugin, .check, input: plugin.podCommandInput(previous: result))
     }
   }
 
   /// Throws if a plugin is not installed, or reports that it cannot set up pods.
-  func runStatusCommand() throws(HostFailure) {
+  func runStatusCommand() throws(HostOperationError) {
     for plugin in chain.plugins {
       _ = try executablePath(of: plugin)
       if chain.allows(.status) {
@@ -81,9 +81,9 @@ struct CNIPlugins {
   }
 
   /// Calls GC on every plugin, even if one fails, and returns the errors.
-  func collectGarbage(keeping sandboxIDs: [String]) -> [HostFailure] {
-    chain.plugins.compactMap { plugin -> HostFailure? in
-      do throws(HostFailure) {
+  func collectGarbage(keeping sandboxIDs: [String]) -> [HostOperationError] {
+    chain.plugins.compactMap { plugin -> HostOperationError? in
+      do throws(HostOperationError) {
         _ = try runPlugin(
           plugin, .collectGarbage, input: plugin.networkCommandInput(validSandboxIDs: sandboxIDs))
         return nil
@@ -93,10 +93,10 @@ struct CNIPlugins {
     }
   }
 
-  private func executablePath(of plugin: CNIChain.Plugin) throws(HostFailure) -> String {
+  private func executablePath(of plugin: CNIChain.Plugin) throws(HostOperationError) -> String {
     let builtIn = plugin.type == CNIRequest.pluginType ? "/proc/self/exe" : nil
     guard let path = Process.findExecutable(plugin.type, path: chain.searchPath) ?? builtIn else {
-      throw HostFailure(
+      throw HostOperationError(
         "the CNI plugin \(plugin.type) was not found in \(chain.searchPath): install it, or "
           + "specify its directory with --cni-bin-dir")
     }
@@ -105,7 +105,7 @@ struct CNIPlugins {
 
   private func runPlugin(
     _ plugin: CNIChain.Plugin, _ command: CNIChain.Command, input: Bytes
-  ) throws(HostFailure) -> Bytes {
+  ) throws(HostOperationError) -> Bytes {
     var program = ProcessSpecification(try executablePath(of: plugin))
     program.environment =
       Machine.environment.filter { !$0.hasPrefix("CNI_") && !$0.hasPrefix("PATH=") }
@@ -115,7 +115,8 @@ struct CNIPlugins {
       program, input: input, timeout: command == .status ? Self.statusTimeout : Self.timeout)
     guard run.hasSucceeded else {
       let message = CNIChain.errorMessage(in: run.output) ?? run.errorSummary
-      throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(message)")
+      throw HostOperationError(
+        "the CNI plugin \(plugin.type) failed on \(command.rawValue): \(message)")
     }
     return run.output
   }

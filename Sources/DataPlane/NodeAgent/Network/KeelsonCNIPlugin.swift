@@ -20,7 +20,8 @@ public struct KeelsonCNIPlugin {
     var input = Bytes("")
     var (output, code) = (Bytes(""), Int32(0))
     do throws(CNIError) {
-      input = try withErrorCode(with: .ioFailure) { () throws(HostFailure) in try readInput() }
+      input = try withErrorCode(with: .ioFailure) { () throws(HostOperationError) in try readInput()
+      }
       if Machine.environmentValue("CNI_COMMAND") == "VERSION" {
         output = CNIRequest.versionResponse(to: input)
       } else {
@@ -38,16 +39,16 @@ public struct KeelsonCNIPlugin {
     }
   }
 
-  private static func readInput() throws(HostFailure) -> Bytes {
+  private static func readInput() throws(HostOperationError) -> Bytes {
     var input = ByteBuffer()
     while input.count <= SubprocessResult.outputBytesMax {
-      let part = try withHostFailure(to: "read standard input") { () throws(Errno) in
+      let part = try mapErrnoToHostFailure(to: "read standard input") { () throws(Errno) in
         try StandardStream.input.read(1 << 16)
       }
       if part.isEmpty { return input.bytes }
       input.write(part)
     }
-    throw HostFailure("the network configuration is larger than 1 MiB")
+    throw HostOperationError("the network configuration is larger than 1 MiB")
   }
 
   private init(_ request: CNIRequest) throws(CNIError) {
@@ -60,8 +61,8 @@ public struct KeelsonCNIPlugin {
   }
 
   private static func namespaceID(_ path: String) throws(CNIError) -> UInt64 {
-    try withErrorCode(with: .unknownContainer) { () throws(HostFailure) in
-      try withHostFailure(to: "open the network namespace \(path)") { () throws(Errno) in
+    try withErrorCode(with: .unknownContainer) { () throws(HostOperationError) in
+      try mapErrnoToHostFailure(to: "open the network namespace \(path)") { () throws(Errno) in
         try Files.status(path).inode
       }
     }
@@ -74,16 +75,19 @@ public struct KeelsonCNIPlugin {
     switch request.command {
     case .add: return try request.mode == .routed ? addRoutedAttachment() : addBridgedAttachment()
     case .delete:
-      try withLock { () throws(HostFailure) in try removeAttachments { $0 == request.attachment } }
+      try withLock { () throws(HostOperationError) in
+        try removeAttachments { $0 == request.attachment }
+      }
     case .check:
       let addresses = try request.previousResultAddresses()
       let settings = request.mode == .routed ? try request.parseNetworkSettings() : nil
-      try withLock { () throws(HostFailure) in try checkAttachment(addresses, settings) }
+      try withLock { () throws(HostOperationError) in try checkAttachment(addresses, settings) }
     case .collectGarbage:
       let valid = try request.validAttachments()
-      try withLock { () throws(HostFailure) in try removeAttachments { !valid.contains($0) } }
+      try withLock { () throws(HostOperationError) in try removeAttachments { !valid.contains($0) }
+      }
     case .status:
-      try withErrorCode(with: .unavailable) { () throws(HostFailure) in
+      try withErrorCode(with: .unavailable) { () throws(HostOperationError) in
         _ = try NFTable.nftProgramPath()
         // The lookup fails if the kernel has no nftables or the caller lacks privileges.
         _ = try NFTable(name: CNIRequest.pluginType, family: .v4).exists()
@@ -93,8 +97,10 @@ public struct KeelsonCNIPlugin {
   }
 
   @discardableResult
-  private func withLock<Value>(_ body: () throws(HostFailure) -> Value) throws(CNIError) -> Value {
-    try withErrorCode(with: .operationFailed) { () throws(HostFailure) in
+  private func withLock<Value>(_ body: () throws(HostOperationError) -> Value) throws(CNIError)
+    -> Value
+  {
+    try withErrorCode(with: .operationFailed) { () throws(HostOperationError) in
       try HostFiles.makeDirectories(recordDirectory)
       return try withDirectoryLock(directory, body)
     }
@@ -108,17 +114,17 @@ public struct KeelsonCNIPlugin {
     let link = PodLink(
       name: PodLink.hostInterfaceName(for: Hex.encode(Digest.hash(Bytes(name), .sha256))),
       podInterface: key.interfaceName, ports: try request.parsePortMappings())
-    return try withLock { () throws(HostFailure) in
+    return try withLock { () throws(HostOperationError) in
       // First remove the attachments of containers that no longer exist, so that their host ports
       // cannot forward to a reused address.
       try removeAttachments { _ in false }
       guard try Self.findInterface(link.name) == nil,
         try Self.findInterface(link.podInterface, in: request.namespace) == nil
       else {
-        throw HostFailure("the container already has the interface \(link.podInterface)")
+        throw HostOperationError("the container already has the interface \(link.podInterface)")
       }
       try SmallStateFile.write(CNIAttachmentRecord(key, link: link).encoded, at: recordPath(link))
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         let addresses = try NodeRouter(settings, nodeDirectory: directory)
           .connect(link, to: request.namespace)
         let interface = try Self.findInterface(link.podInterface, in: request.namespace)
@@ -136,7 +142,7 @@ public struct KeelsonCNIPlugin {
       name: try request.bridgePort(), podInterface: request.attachment.interfaceName, ports: [])
     let record = CNIAttachmentRecord(
       request.attachment, link: link, addresses: try request.previousResultAddresses())
-    try withLock { () throws(HostFailure) in
+    try withLock { () throws(HostOperationError) in
       try SmallStateFile.write(record.encoded, at: recordPath(link))
       try loadNFTScript(filter.nftScript(for: readRecords()))
     }
@@ -148,12 +154,12 @@ public struct KeelsonCNIPlugin {
   /// Removes the selected attachments, and those whose veth pair no longer exists. The last
   /// attachment's removal also removes the network's rules and routes.
   private func removeAttachments(where isSelected: (CNIRequest.AttachmentKey) -> Bool)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     let router = NodeRouter(NetworkSettings(), nodeDirectory: directory)
-    var failure: HostFailure?
+    var failure: HostOperationError?
     for record in try readRecords() {
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         let exists = try Self.findInterface(record.link.name) != nil
         guard isSelected(record.attachment) || !exists else { continue }
         if request.mode == .routed { try router.disconnect(record.link) }
@@ -174,28 +180,30 @@ public struct KeelsonCNIPlugin {
 
   /// `settings` is nil in the mode `arp-suppression`.
   private func checkAttachment(_ addresses: [IPAddress], _ settings: NetworkSettings?)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     guard let link = try readRecords().first(where: { $0.attachment == request.attachment })?.link
-    else { throw HostFailure("the container is not attached to the network \(request.network)") }
+    else {
+      throw HostOperationError("the container is not attached to the network \(request.network)")
+    }
     guard let settings else { return try loadNFTScript(filter.existenceCheck) }
     guard let hostSide = try Self.findInterface(link.name), hostSide.isUp,
       let containerSide = try Self.findInterface(link.podInterface, in: request.namespace),
       containerSide.isUp
-    else { throw HostFailure("the veth pair \(link.name) is missing or down") }
+    else { throw HostOperationError("the veth pair \(link.name) is missing or down") }
     for network in settings.families {
       guard let address = addresses.first(where: { network.podRange.contains($0) }) else {
         continue
       }
-      let missing = try withHostFailure(to: "read addresses and routes") { () throws(Errno) in
+      let missing = try mapErrnoToHostFailure(to: "read addresses and routes") { () throws(Errno) in
         try describeMissingConfiguration(
           for: address, hostSide: hostSide, containerSide: containerSide)
       }
-      if let missing { throw HostFailure("\(missing) is missing") }
+      if let missing { throw HostOperationError("\(missing) is missing") }
       let routing = NodeRouting(range: network.podRange, nodeDirectory: directory)
       for table in [routing.table] + (link.ports.isEmpty ? [] : [link.table])
       where try !NFTable(name: table, family: network.family).exists() {
-        throw HostFailure("the nftables table \(table) is missing")
+        throw HostOperationError("the nftables table \(table) is missing")
       }
     }
   }
@@ -222,21 +230,22 @@ public struct KeelsonCNIPlugin {
 
   private func recordPath(_ link: PodLink) -> String { recordDirectory + "/" + link.name }
 
-  private func readRecords() throws(HostFailure) -> [CNIAttachmentRecord] {
-    try HostFiles.list(recordDirectory).sorted().map { name throws(HostFailure) in
+  private func readRecords() throws(HostOperationError) -> [CNIAttachmentRecord] {
+    try HostFiles.list(recordDirectory).sorted().map { name throws(HostOperationError) in
       try SmallStateFile.read(
         at: recordDirectory + "/" + name, as: CNIAttachmentRecord.init(decoding:))
     }.compactMap { $0 }
   }
 
-  private func loadNFTScript(_ script: String) throws(HostFailure) {
+  private func loadNFTScript(_ script: String) throws(HostOperationError) {
     try NFTable(name: filter.table, family: .v4).loadScript(script)
   }
 
   private static func findInterface(
     _ name: String, in namespace: String = "/proc/self/ns/net"
-  ) throws(HostFailure) -> NetworkLink? {
-    try withHostFailure(to: "look up the interface \(name) in \(namespace)") { () throws(Errno) in
+  ) throws(HostOperationError) -> NetworkLink? {
+    try mapErrnoToHostFailure(to: "look up the interface \(name) in \(namespace)") {
+      () throws(Errno) in
       var kernel = try NetlinkSocket.openRouteSocket(in: namespace)
       return try kernel.link(named: name)
     }
@@ -244,9 +253,9 @@ public struct KeelsonCNIPlugin {
 }
 
 private func withErrorCode<Value>(
-  with code: CNIError.Code, _ body: () throws(HostFailure) -> Value
+  with code: CNIError.Code, _ body: () throws(HostOperationError) -> Value
 ) throws(CNIError) -> Value {
-  do throws(HostFailure) {
+  do throws(HostOperationError) {
     return try body()
   } catch {
     throw CNIError(code, error.message)

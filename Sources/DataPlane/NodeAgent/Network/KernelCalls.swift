@@ -34,13 +34,14 @@ extension Files {
 
 /// Runs `body` with a lock on a directory, which applies to other threads and other processes.
 func withDirectoryLock<Value>(
-  _ path: String, exclusive: Bool = true, _ body: () throws(HostFailure) -> Value
-) throws(HostFailure) -> Value {
-  let lock = try withHostFailure(to: "open \(path)") { () throws(Errno) in
+  _ path: String, exclusive: Bool = true, _ body: () throws(HostOperationError) -> Value
+) throws(HostOperationError) -> Value {
+  let lock = try mapErrnoToHostFailure(to: "open \(path)") { () throws(Errno) in
     try Files.open(path, [.read, .directory])
   }
   defer { extendLifetime(lock) }
-  try withHostFailure(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive)
+  try mapErrnoToHostFailure(to: "lock \(path)") { () throws(Errno) in
+    try lock.lock(exclusive: exclusive)
   }
   return try body()
 }

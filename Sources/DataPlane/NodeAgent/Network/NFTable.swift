@@ -10,8 +10,8 @@ struct NFTable {
 
   private static let timeout = Duration.seconds(30)
 
-  func exists() throws(HostFailure) -> Bool {
-    try withHostFailure(to: "look up the nftables table \(name)") { () throws(Errno) in
+  func exists() throws(HostOperationError) -> Bool {
+    try mapErrnoToHostFailure(to: "look up the nftables table \(name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.netfilter)
       return try ignoringErrno(.notFound) { () throws(Errno) in
         try kernel.reply(to: NFTQuery.tableRequest(named: name, family: family))
@@ -19,23 +19,24 @@ struct NFTable {
     }
   }
 
-  static func nftProgramPath() throws(HostFailure) -> String {
+  static func nftProgramPath() throws(HostOperationError) -> String {
     guard let nft = Process.findExecutable("nft", path: SubprocessResult.searchPath) else {
-      throw HostFailure("pod networking requires the nft program: install the nftables package")
+      throw HostOperationError(
+        "pod networking requires the nft program: install the nftables package")
     }
     return nft
   }
 
-  func loadScript(_ script: String) throws(HostFailure) {
+  func loadScript(_ script: String) throws(HostOperationError) {
     let run = try SubprocessResult(
       ProcessSpecification(Self.nftProgramPath(), ["-f", "-"]), input: Bytes(script),
       timeout: Self.timeout)
     guard run.hasSucceeded else {
-      throw HostFailure("nft failed to update the table \(name): \(run.errorSummary)")
+      throw HostOperationError("nft failed to update the table \(name): \(run.errorSummary)")
     }
   }
 
-  func remove() throws(HostFailure) {
+  func remove() throws(HostOperationError) {
     if try exists() { try loadScript(NFTScript.removeTableScript(name, family)) }
   }
 }

@@ -21,13 +21,13 @@ public final class NetworkCheckPods: Sendable {
 
   /// Creates the pods in the calling thread's network namespace. They exist until this object is
   /// released or the process exits.
-  public init(_ settings: NetworkSettings, directory: String) throws(HostFailure) {
+  public init(_ settings: NetworkSettings, directory: String) throws(HostOperationError) {
     try Self.removeLinks()
     let range = settings.families[0].podRange
     let router = NodeRouter(settings, nodeDirectory: directory)
     let hostBits = (UInt32(1) << UInt32(32 - max(range.prefixLength, 1))) - 1
-    func pod(_ link: String, at address: IPAddress) throws(HostFailure) -> TestPod {
-      try withHostFailure(to: "create a test pod") { () throws(Errno) in
+    func pod(_ link: String, at address: IPAddress) throws(HostOperationError) -> TestPod {
+      try mapErrnoToHostFailure(to: "create a test pod") { () throws(Errno) in
         let pod = try TestPod(mountPoint: directory + "/probe-namespace", addresses: [address])
         try router.connect(
           PodLink(name: link, podInterface: PodLink.defaultPodInterface, ports: []),
@@ -50,9 +50,9 @@ public final class NetworkCheckPods: Sendable {
       }
 
       """
-    try withHostFailure(to: "enter a test pod") { [namespace] () throws(Errno) in
+    try mapErrnoToHostFailure(to: "enter a test pod") { [namespace] () throws(Errno) in
       try Namespaces.withNamespace(network: namespace) {
-        Result { () throws(HostFailure) in try table.loadScript(script) }
+        Result { () throws(HostOperationError) in try table.loadScript(script) }
       }
     }.get()
   }
@@ -76,9 +76,9 @@ public final class NetworkCheckPods: Sendable {
   }
 
   /// Deletes the links. The kernel would do that only some time after their process has exited.
-  public static func removeLinks() throws(HostFailure) {
+  public static func removeLinks() throws(HostOperationError) {
     for name in linkNames {
-      try withHostFailure(to: "remove the veth pair \(name)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "remove the veth pair \(name)") { () throws(Errno) in
         try NetlinkSocket.removeLink(named: name)
       }
     }
@@ -101,14 +101,14 @@ public final class NetworkCheckPods: Sendable {
   /// Connects to a node's server from `pod`, or else from the calling thread's namespace. Returns
   /// that node's Ingress ports, or nil if the connection works but the server is too busy.
   public static func requestIngressPorts(_ address: IPAddress, from pod: TestPod?)
-    throws(HostFailure) -> [UInt16]?
+    throws(HostOperationError) -> [UInt16]?
   {
     let endpoint = IPEndpoint(address, port: port)
     var response: [UInt8] = []
     do throws(Errno) {
       let socket =
         if let pod { try pod.openConnection(to: endpoint) } else {
-          try NetworkInspector.connect(to: endpoint)
+          try NetworkDiagnosticRunner.connect(to: endpoint)
         }
       while response.count < 2 * paddingBytes,
         try TestPod.wait(for: .readable, on: socket.rawValue) != nil
@@ -118,11 +118,12 @@ public final class NetworkCheckPods: Sendable {
         response += part.array
       }
     } catch {
-      throw HostFailure(error.description.lowercased())
+      throw HostOperationError(error.description.lowercased())
     }
     guard let end = response.firstIndex(of: 10) else { return nil }
     guard response.count - end > paddingBytes else {
-      throw HostFailure("small packets arrive, but large packets are lost; lower the hosts' MTU")
+      throw HostOperationError(
+        "small packets arrive, but large packets are lost; lower the hosts' MTU")
     }
     return String(decoding: response[..<end], as: UTF8.self).split(byte: " ")
       .compactMap { UInt16($0) }

@@ -12,7 +12,7 @@ final class NetworkPolicyEnforcer {
   private let storeCaller: StoreEffectExecutor
   private let logger: Logger
   private let tables: [KernelPolicyTable]
-  private var pendingAdmissions: [String: (HostFailure?) -> Void] = [:]
+  private var pendingAdmissions: [String: (HostOperationError?) -> Void] = [:]
   private let loop: EventLoop
   private let worker: WorkerPool
   private let cachePath: String
@@ -52,7 +52,7 @@ final class NetworkPolicyEnforcer {
   }
 
   /// Tracks the node's pods by observing the effects of `AgentCore`.
-  func observe(_ effect: AgentCore.Effect) {
+  func trackPodChanges(_ effect: AgentCore.Effect) {
     if case .runtime(.saveSpec(let uid, let spec)) = effect {
       host.enqueue(.podUpdated(uid: uid, spec.value))
     } else if case .runtime(.removePod(let uid)) = effect {
@@ -63,8 +63,9 @@ final class NetworkPolicyEnforcer {
   }
 
   /// Calls `body` with nil once the pod may start, or with the reason why it may not.
-  func admitPod(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void)
-  {
+  func admitPod(
+    _ uid: String, at addresses: [String], then body: @escaping (HostOperationError?) -> Void
+  ) {
     guard !addresses.isEmpty else { return body(nil) }
     pendingAdmissions[uid] = body
     host.enqueue(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
@@ -86,7 +87,7 @@ final class NetworkPolicyEnforcer {
       guard isSaving else { return applyCommands(commands) }
       delayed = (commands, saves: unsaved == nil ? 1 : 2)
     case .admit(let uid, let reason):
-      pendingAdmissions.removeValue(forKey: uid)?(reason.map { HostFailure($0) })
+      pendingAdmissions.removeValue(forKey: uid)?(reason.map { HostOperationError($0) })
     case .wake(let due): host.scheduleTick(at: due)
     case .log(let entry):
       logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
@@ -102,7 +103,7 @@ final class NetworkPolicyEnforcer {
   private func savePendingCache() {
     guard !isSaving, let contents = unsaved.take() else { return }
     isSaving = true
-    loop.offload(to: worker) { [cachePath] in
+    loop.runInBackground(to: worker) { [cachePath] in
       NetworkPolicyEnforcer.saveCache(contents, at: cachePath)
     } completion: { [self] failure in
       if let failure {

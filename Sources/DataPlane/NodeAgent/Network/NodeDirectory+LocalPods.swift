@@ -23,7 +23,8 @@ extension NodeDirectory {
     try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
       var ports: [IPProtocol: Set<UInt16>] = [:]
       for transport in [IPProtocol.tcp, .udp] {
-        ports[transport] = Set(try NetworkInspector.listeningEndpoints(of: transport).map(\.port))
+        ports[transport] = Set(
+          try NetworkDiagnosticRunner.listeningEndpoints(of: transport).map(\.port))
       }
       return ports
     }

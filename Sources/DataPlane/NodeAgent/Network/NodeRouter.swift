@@ -42,16 +42,18 @@ final class NodeRouter: Sendable {
   }
 
   /// Creates the pod's link, which must not exist, and returns the pod's addresses.
-  func connect(_ link: PodLink, to namespace: String) throws(HostFailure) -> [IPAddress] {
+  func connect(_ link: PodLink, to namespace: String) throws(HostOperationError) -> [IPAddress] {
     for routing in routings { try prepareHost(for: routing) }
-    let pair = try withHostFailure(to: "create the veth pair \(link.name)") { () throws(Errno) in
+    let pair = try mapErrnoToHostFailure(to: "create the veth pair \(link.name)") {
+      () throws(Errno) in
       try VethPair(
         link, families: routings.map(\.range.family), mtu: podMTU(), namespace: namespace)
     }
-    let addresses = try routings.map { routing throws(HostFailure) in
+    let addresses = try routings.map { routing throws(HostOperationError) in
       try allocateAddress(of: routing.range, for: pair)
     }
-    try withHostFailure(to: "assign the IP addresses \(addresses) to the pod") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "assign the IP addresses \(addresses) to the pod") {
+      () throws(Errno) in
       try pair.configurePodEnd(addresses: addresses)
     }
     try PodHostPorts(link: link).open(to: addresses, settings)
@@ -69,14 +71,14 @@ final class NodeRouter: Sendable {
   /// Takes over a pod that is already connected. The overlay may have changed since then, and with
   /// it the node's rules and the MTU.
   func adoptConnectedPod(_ link: PodLink, addresses: [IPAddress], namespace: String)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     for routing in routings where addresses.contains(where: routing.range.contains) {
       // Ignore errors, because a running pod must not fail as long as the old rules still exist.
       try? prepareHost(for: routing)
     }
     try restoreTables(for: addresses)
-    try withHostFailure(to: "change the MTU of \(link.name)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "change the MTU of \(link.name)") { () throws(Errno) in
       try VethPair.setMTU(podMTU(), of: link, namespace: namespace)
     }
     try PodHostPorts(link: link).open(to: addresses, settings)
@@ -84,23 +86,23 @@ final class NodeRouter: Sendable {
   }
 
   /// With WireGuard, adds the rules that drop unencrypted traffic of pods that CNI plugins connect.
-  func dropUnencryptedCNIPodTraffic() throws(HostFailure) {
+  func dropUnencryptedCNIPodTraffic() throws(HostOperationError) {
     for routing in pluginRoutings { try prepareHost(for: routing) }
   }
 
   /// Restores the tables that a firewall's reload has flushed, and the routes that a network
   /// manager has deleted. Throws if a pod is still unreachable.
-  func repairTablesAndRoutes() throws(HostFailure) {
+  func repairTablesAndRoutes() throws(HostOperationError) {
     if prepared.withLock({ !$0.isDisjoint(with: pluginRoutings) }) {
       try dropUnencryptedCNIPodTraffic()
     }
-    try connected.withLock { pods throws(HostFailure) in
+    try connected.withLock { pods throws(HostOperationError) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
       for pod in pods.values { try PodHostPorts(link: pod.link).open(to: pod.addresses, settings) }
       let failures = pods.sorted { $0.key < $1.key }.flatMap { name, pod in
         pod.addresses.compactMap { Self.restoreRoute(to: $0, link: name) }
       }
-      if let first = failures.first { throw HostFailure(first) }
+      if let first = failures.first { throw HostOperationError(first) }
     }
   }
 
@@ -119,29 +121,29 @@ final class NodeRouter: Sendable {
     }
   }
 
-  private func restoreTables(for addresses: [IPAddress]) throws(HostFailure) {
+  private func restoreTables(for addresses: [IPAddress]) throws(HostOperationError) {
     for routing in routings where addresses.contains(where: routing.range.contains) {
       if try !NFTable(routing).exists() { try prepareHost(for: routing) }
     }
   }
 
-  func disconnect(_ link: PodLink) throws(HostFailure) {
+  func disconnect(_ link: PodLink) throws(HostOperationError) {
     connected.withLock { $0[link.name] = nil }
     // Close the ports first, so that they never forward to an address that another pod may get.
     try PodHostPorts(link: link).close()
-    try withHostFailure(to: "remove the veth pair \(link.name)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove the veth pair \(link.name)") { () throws(Errno) in
       try NetlinkSocket.removeLink(named: link.name)
     }
   }
 
   /// Removes the node's tables and routes. IP forwarding stays on, as other software may need it.
-  func removeTablesAndRoutes() throws(HostFailure) {
+  func removeTablesAndRoutes() throws(HostOperationError) {
     guard Files.exists(directory) else { return }
     for name in try HostFiles.list(directory) where !name.hasPrefix(Self.lastAddressName) {
       let path = directory + "/" + name
       if let routing = try SmallStateFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
-        try withHostFailure(to: "remove the route to \(routing.range)") { () throws(Errno) in
+        try mapErrnoToHostFailure(to: "remove the route to \(routing.range)") { () throws(Errno) in
           try NetlinkSocket.performChange(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
@@ -149,8 +151,8 @@ final class NodeRouter: Sendable {
     }
   }
 
-  private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
-    try prepared.withLock { prepared throws(HostFailure) in
+  private func prepareHost(for routing: NodeRouting) throws(HostOperationError) {
+    try prepared.withLock { prepared throws(HostOperationError) in
       let table = NFTable(routing)
       // Look up the table first, so that a kernel without nftables fails before any change.
       if try table.exists(), prepared.contains(routing) { return }
@@ -161,26 +163,26 @@ final class NodeRouter: Sendable {
         let network = try readHostNetworks(routing.range.family).first(
           where: routing.range.overlaps)
       {
-        throw HostFailure(
+        throw HostOperationError(
           "the pod CIDR \(routing.range) overlaps the host's network \(network): choose "
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
       try HostFiles.makeDirectories(directory)
       try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
-      try withHostFailure(to: "set up routing for \(routing.range) on this host") {
+      try mapErrnoToHostFailure(to: "set up routing for \(routing.range) on this host") {
         () throws(Errno) in
         try NetlinkSocket.performChange(routing.unreachable.addition, ignoring: .exists)
         try IPStack.enableForwarding(routing.range.family)
       }
       try table.loadScript(
-        isForPlugins ? routing.pluginEncryptionRules(settings) : routing.nftScript(settings))
+        isForPlugins ? routing.pluginEncryptionScript(settings) : routing.nftScript(settings))
       prepared.insert(routing)
     }
   }
 
-  private func readHostNetworks(_ family: IPFamily) throws(HostFailure) -> [IPRange] {
-    try withHostFailure(to: "read the host's routes") { () throws(Errno) in
+  private func readHostNetworks(_ family: IPFamily) throws(HostOperationError) -> [IPRange] {
+    try mapErrnoToHostFailure(to: "read the host's routes") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       return try kernel.attachedNetworks(family)
     }
@@ -196,20 +198,20 @@ final class NodeRouter: Sendable {
     return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
 
-  private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostFailure)
+  private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostOperationError)
     -> IPAddress
   {
     // Exclude the addresses of connected pods, which are in use even if their routes were deleted.
     let used = connected.withLock { Set($0.values.flatMap(\.addresses)) }
-    return try prepared.withLock { _ throws(HostFailure) in
+    return try prepared.withLock { _ throws(HostOperationError) in
       let lastPath = directory + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
       let last = try SmallStateFile.read(at: lastPath).flatMap { IPAddress($0.text) }
-      let address = try withHostFailure(to: "add a route to the pod") { () throws(Errno) in
+      let address = try mapErrnoToHostFailure(to: "add a route to the pod") { () throws(Errno) in
         try pair.routeFirstFreeAddress(
           of: range.podAddresses(after: last).lazy.filter { !used.contains($0) })
       }
       guard let address else {
-        throw HostFailure(
+        throw HostOperationError(
           "no IP address is available in \(range): delete pods or give the node a larger pod CIDR")
       }
       try SmallStateFile.write(Bytes(address.description), at: lastPath)

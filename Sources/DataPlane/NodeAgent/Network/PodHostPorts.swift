@@ -7,7 +7,7 @@ import NodeAgentCore
 struct PodHostPorts {
   let link: PodLink
 
-  func open(to addresses: [IPAddress], _ settings: NetworkSettings) throws(HostFailure) {
+  func open(to addresses: [IPAddress], _ settings: NetworkSettings) throws(HostOperationError) {
     guard !link.ports.isEmpty else { return }
     try link.checkHostPortAddresses(for: addresses.map(\.family))
     for network in settings.families {
@@ -19,7 +19,7 @@ struct PodHostPorts {
     }
   }
 
-  func close() throws(HostFailure) {
+  func close() throws(HostOperationError) {
     guard !link.ports.isEmpty else { return }
     for family in IPFamily.allCases { try NFTable(name: link.table, family: family).remove() }
     try clearConntrack()
@@ -27,10 +27,10 @@ struct PodHostPorts {
 
   /// Clears conntrack entries, because NAT rules apply only to a flow's first packet. Otherwise a
   /// UDP or SCTP client that keeps its source port would never reach the new pod.
-  private func clearConntrack() throws(HostFailure) {
+  private func clearConntrack() throws(HostOperationError) {
     let ports = link.ports.filter { $0.transport != .tcp }
     guard !ports.isEmpty else { return }
-    try withHostFailure(to: "clear the conntrack entries for the pod's host ports") {
+    try mapErrnoToHostFailure(to: "clear the conntrack entries for the pod's host ports") {
       () throws(Errno) in
       var filter = try NetlinkSocket(.netfilter)
       var routes = try NetlinkSocket(.route)

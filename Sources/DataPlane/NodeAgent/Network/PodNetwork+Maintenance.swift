@@ -5,7 +5,7 @@ import NodeAgentCore
 /// The CNI operations STATUS, GC and CHECK. They may run in parallel with any other call.
 extension PodNetwork {
   struct MaintenanceResult: Sendable {
-    var failures: [HostFailure] = []
+    var failures: [HostOperationError] = []
     /// A warning for each pod that failed CHECK.
     var warnings: [PodEventRecord] = []
   }
@@ -19,7 +19,7 @@ extension PodNetwork {
 
   /// Returns the reason why the CNI plugins cannot set up a pod, or nil if they can.
   func readinessProblem() -> String? {
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       if let chain = try CNIPlugins.readConfiguredChain(settings) {
         try CNIPlugins(chain: chain).runStatusCommand()
       }
@@ -31,12 +31,12 @@ extension PodNetwork {
 
   func runMaintenance() -> MaintenanceResult {
     var outcome = MaintenanceResult()
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       outcome.failures = try collectGarbage()
     } catch {
       outcome.failures = [error]
     }
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       for pod in try NodeDirectory(nodePath).listPodDirectories() {
         if let warning = runCNICheck(PodSandbox(pod)) { outcome.warnings.append(warning) }
       }
@@ -46,15 +46,15 @@ extension PodNetwork {
     return outcome
   }
 
-  private func collectGarbage() throws(HostFailure) -> [HostFailure] {
+  private func collectGarbage() throws(HostOperationError) -> [HostOperationError] {
     guard let chain = try CNIPlugins.readConfiguredChain(settings), chain.allows(.collectGarbage)
     else { return [] }
-    return try withDirectoryLock(lockDirectory) { () throws(HostFailure) in
+    return try withDirectoryLock(lockDirectory) { () throws(HostOperationError) in
       CNIPlugins(chain: chain).collectGarbage(keeping: try attachedSandboxIDs())
     }
   }
 
-  private func attachedSandboxIDs() throws(HostFailure) -> [String] {
+  private func attachedSandboxIDs() throws(HostOperationError) -> [String] {
     let root = lockDirectory
     let nodes = root == nodePath ? [nodePath] : try HostFiles.list(root).map { root + "/" + $0 }
     var ids: [String] = []
@@ -63,7 +63,7 @@ extension PodNetwork {
         if let attachment = try sandbox.readNetworkAttachment() {
           if attachment.chain != nil { ids.append(attachment.sandboxID) }
         } else if Files.exists(sandbox.resultPath) {
-          throw HostFailure("skipped GC, because \(sandbox.attachmentPath) is unreadable")
+          throw HostOperationError("skipped GC, because \(sandbox.attachmentPath) is unreadable")
         }
       }
     }
@@ -74,8 +74,8 @@ extension PodNetwork {
     guard let attachment = try? sandbox.readNetworkAttachment(), let chain = attachment.chain,
       chain.allows(.check)
     else { return nil }
-    do throws(HostFailure) {
-      try withDirectoryLock(sandbox.path) { () throws(HostFailure) in
+    do throws(HostOperationError) {
+      try withDirectoryLock(sandbox.path) { () throws(HostOperationError) in
         guard try sandbox.readNetworkAttachment() == attachment,
           let result = try sandbox.readNetworkResult(),
           let namespace = try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)

@@ -27,11 +27,11 @@ public final class PodNetwork: Sendable {
   /// while the sandbox exists. A host-network pod has none.
   func attach(
     _ pod: PodDirectory, _ spec: SandboxSpec, in sandbox: Sandbox
-  ) throws(HostFailure) -> [String] {
+  ) throws(HostOperationError) -> [String] {
     let podSandbox = PodSandbox(pod)
     // A pod that is already running is not validated against newer settings.
     if !podSandbox.isCompleted, let failure = settings.admissionFailure(of: spec) {
-      throw HostFailure(failure.message)
+      throw HostOperationError(failure.message)
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
@@ -47,12 +47,12 @@ public final class PodNetwork: Sendable {
         try PrivateSubnets(pod: pod).connectPod(spec, in: namespace, clusterAddresses: used)
       }
     }
-    try podSandbox.writeSysctlsAndNameFiles(sandbox, spec, addresses: addresses, settings: settings)
+    try podSandbox.writeSysctlsAndDNSFiles(sandbox, spec, addresses: addresses, settings: settings)
     return addresses
   }
 
   /// Returns the network namespace of a connected pod, or nil after a reboot.
-  static func networkNamespacePath(of pod: PodDirectory) throws(HostFailure) -> String? {
+  static func networkNamespacePath(of pod: PodDirectory) throws(HostOperationError) -> String? {
     let sandbox = PodSandbox(pod)
     guard let attachment = try sandbox.readNetworkAttachment() else { return nil }
     return try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
@@ -78,16 +78,16 @@ public final class PodNetwork: Sendable {
   }
 
   func drainDNSWarnings() -> [PodEventRecord] {
-    DNSBudgetReports(in: nodePath + "/dns").drainWarnings(resolvers: resolvers)
+    DNSQueryLimitReports(in: nodePath + "/dns").drainWarnings(resolvers: resolvers)
   }
 
   /// Disconnects the pod, using only its state files.
-  public func detach(_ pod: PodDirectory) throws(HostFailure) {
+  public func detach(_ pod: PodDirectory) throws(HostOperationError) {
     let podSandbox = PodSandbox(pod)
     try resolvers.removeLinks(addresses: podSandbox.readNetworkResult()?.addresses ?? [])
     // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
     // still read the result.
-    try withHostFailure(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
       guard Files.exists(podSandbox.resultPath) else { return }
       try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
     }
@@ -99,24 +99,26 @@ public final class PodNetwork: Sendable {
   }
 
   /// Restores tables and routes that other software has removed. Other calls may run concurrently.
-  func repairTablesAndRoutes() throws(HostFailure) {
+  func repairTablesAndRoutes() throws(HostOperationError) {
     try bridgeFilter.enableSysctls()
     try router.repairTablesAndRoutes()
   }
 
   /// Removes the node's tables and routes, using only its state files.
-  public func removeTablesAndRoutes() throws(HostFailure) { try router.removeTablesAndRoutes() }
+  public func removeTablesAndRoutes() throws(HostOperationError) {
+    try router.removeTablesAndRoutes()
+  }
 
   private func undoAttachment(_ attachment: PodAttachment, in podSandbox: PodSandbox)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
     let namespace = try podSandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
     let result = try SmallStateFile.read(
       at: podSandbox.previousResultPath, as: PodNetworkResult.init(decoding:))
     // DEL must not overlap with the pod's CHECK or with GC.
-    try withDirectoryLock(podSandbox.path) { () throws(HostFailure) in
-      try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
+    try withDirectoryLock(podSandbox.path) { () throws(HostOperationError) in
+      try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostOperationError) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runDeleteCommand(
           result)
       }
@@ -126,7 +128,7 @@ public final class PodNetwork: Sendable {
   /// Returns the addresses of an already connected pod, and restores any missing rules.
   private func restoreExistingAttachment(
     _ podSandbox: PodSandbox, sandboxID: String, namespace: String
-  ) throws(HostFailure) -> [String]? {
+  ) throws(HostOperationError) -> [String]? {
     guard let attachment = try podSandbox.readNetworkAttachment(),
       attachment.sandboxID == sandboxID, let result = try podSandbox.readNetworkResult()
     else { return nil }
@@ -150,7 +152,7 @@ public final class PodNetwork: Sendable {
 
   private func connect(
     _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
-  ) throws(HostFailure) -> [String] {
+  ) throws(HostOperationError) -> [String] {
     let podSandbox = PodSandbox(pod)
     let isCorrupt =
       try podSandbox.readNetworkAttachment() == nil && Files.exists(podSandbox.attachmentPath)
@@ -163,11 +165,12 @@ public final class PodNetwork: Sendable {
     if let chain {
       try router.dropUnencryptedCNIPodTraffic()
       // Plugins store their addresses on disk, so DEL must be called even after a power failure.
-      try withHostFailure(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
         try Files.replace(podSandbox.attachmentPath, with: attachment.encoded)
         try Files.syncDirectory(pod.path)
       }
-      result = try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
+      result = try withDirectoryLock(lockDirectory, exclusive: false) {
+        () throws(HostOperationError) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runAddCommand()
       }
       try bridgeFilter.enableIfNeeded(chain)
@@ -186,11 +189,11 @@ extension PodSandbox {
   var resultPath: String { path + "/result" }
   fileprivate var previousResultPath: String { path + "/result.former" }
 
-  func readNetworkAttachment() throws(HostFailure) -> PodAttachment? {
+  func readNetworkAttachment() throws(HostOperationError) -> PodAttachment? {
     try SmallStateFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))
   }
 
-  func readNetworkResult() throws(HostFailure) -> PodNetworkResult? {
+  func readNetworkResult() throws(HostOperationError) -> PodNetworkResult? {
     try SmallStateFile.read(at: resultPath, as: PodNetworkResult.init(decoding:))
   }
 }

@@ -19,11 +19,12 @@ public struct PodResolvConfLinks: Sendable {
       namespace: String(fields[0]), name: String(fields[1]), uid: String(fields[2]))
   }
 
-  func addLinks(_ sandbox: PodSandbox, of pod: PodIdentity, addresses: [String]) throws(HostFailure)
+  func addLinks(_ sandbox: PodSandbox, of pod: PodIdentity, addresses: [String])
+    throws(HostOperationError)
   {
     try removeLinks(addresses: addresses)
     for link in linkPaths(addresses) {
-      try withHostFailure(to: "create \(link)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "create \(link)") { () throws(Errno) in
         try Files.makeDirectories(path)
         try Files.makeSymbolicLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
         do throws(Errno) {
@@ -35,7 +36,7 @@ public struct PodResolvConfLinks: Sendable {
     }
   }
 
-  func removeLinks(addresses: [String]) throws(HostFailure) {
+  func removeLinks(addresses: [String]) throws(HostOperationError) {
     for link in linkPaths(addresses).flatMap({ [$0, $0 + ".pod"] }) {
       try HostFiles.removeTree(link)
     }

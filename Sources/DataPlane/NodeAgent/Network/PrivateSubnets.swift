@@ -19,23 +19,23 @@ struct PrivateSubnets {
 
   /// Adds the interfaces `net0`, `net1` and so on. No subnet may contain one of `clusterAddresses`.
   func connectPod(_ spec: SandboxSpec, in network: String, clusterAddresses: [IPAddress])
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     for (index, request) in spec.privateAddresses.enumerated() {
       let subnet = request.subnet
       if let address = clusterAddresses.first(where: subnet.contains) {
-        throw HostFailure(
-          "\(ContainerControl.privateSubnetConflict) \(subnet) contains the cluster address "
+        throw HostOperationError(
+          "\(DockerCompatibility.privateSubnetConflict) \(subnet) contains the cluster address "
             + "\(address); choose another")
       }
       let subnetNamespace = try mountSubnetNamespace(
         named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")
-      let isConnected = try withHostFailure(to: "connect to the subnet \(subnet)") {
+      let isConnected = try mapErrnoToHostFailure(to: "connect to the subnet \(subnet)") {
         () throws(Errno) in
         try Self.addInterface("net\(index)", for: request, in: network, to: subnetNamespace)
       }
       guard isConnected else {
-        throw HostFailure(
+        throw HostOperationError(
           request.fixed.map { "the address \($0) is in use by another pod" }
             ?? "the subnet \(subnet) has no free address; use a larger subnet")
       }
@@ -52,11 +52,11 @@ struct PrivateSubnets {
   }
 
   /// Mounts the subnet's namespace in the sandbox, and returns the path.
-  private func mountSubnetNamespace(named name: String) throws(HostFailure) -> String {
+  private func mountSubnetNamespace(named name: String) throws(HostOperationError) -> String {
     let (node, mountPath) = (NodeDirectory(containing: pod), "\(PodSandbox(pod).path)/\(name)")
-    try withDirectoryLock(node.podsPath) { () throws(HostFailure) in
+    try withDirectoryLock(node.podsPath) { () throws(HostOperationError) in
       let paths = try node.listPodDirectories().map { "\(PodSandbox($0).path)/\(name)" }
-      try withHostFailure(to: "mount \(mountPath)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "mount \(mountPath)") { () throws(Errno) in
         try Mounts.removeTree(mountPath)
         guard let existing = paths.first(where: Mounts.isMountPoint) else {
           return try Namespaces.create(.network, at: mountPath)

@@ -16,9 +16,10 @@ public struct SubprocessResult {
   private static let errorSummaryLengthMax = 300
 
   /// After `timeout`, the program's whole process group is killed.
-  public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration) throws(HostFailure)
+  public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration)
+    throws(HostOperationError)
   {
-    var streams = try withHostFailure(to: "create pipes") { () throws(Errno) in
+    var streams = try mapErrnoToHostFailure(to: "create pipes") { () throws(Errno) in
       try SubprocessPipes(input: input)
     }
     var program = program
@@ -26,7 +27,8 @@ public struct SubprocessResult {
     program.newGroup = true
     // A program that outlived the agent could race with the next agent's call for the same pod.
     program.deathSignal = .kill
-    let exit = try withHostFailure(to: "run \(program.path)") { () throws(Errno) -> ProcessExit? in
+    let exit = try mapErrnoToHostFailure(to: "run \(program.path)") {
+      () throws(Errno) -> ProcessExit? in
       let child = try Process.spawn(program)
       let hasExited = Result { () throws(Errno) in
         try streams.transferData(untilExitOf: child, deadline: Machine.now() + timeout)
@@ -35,7 +37,7 @@ public struct SubprocessResult {
       let exit = try child.wait()
       return try hasExited.get() ? exit : nil
     }
-    guard let exit else { throw HostFailure("\(program.path) timed out after \(timeout)") }
+    guard let exit else { throw HostOperationError("\(program.path) timed out after \(timeout)") }
     self.exit = exit
     (output, errors) = (streams.output.buffer.bytes, streams.errors.buffer.bytes)
   }

@@ -18,8 +18,8 @@ public final class TestPodNetwork {
   }
 
   /// Adds a test pod to the node in whose network namespace the calling thread runs.
-  public func addPod() throws(HostFailure) -> TestPod {
-    let empty = try withHostFailure(to: "create a network namespace") { () throws(Errno) in
+  public func addPod() throws(HostOperationError) -> TestPod {
+    let empty = try mapErrnoToHostFailure(to: "create a network namespace") { () throws(Errno) in
       try Files.makeDirectories(directory)
       return try TestPod(mountPoint: directory + "/namespace", addresses: [])
     }
@@ -32,7 +32,7 @@ public final class TestPodNetwork {
   }
 
   /// Removes all test pods, their routes and rules, and the directory.
-  public func removeAllPods() throws(HostFailure) {
+  public func removeAllPods() throws(HostOperationError) {
     while let link = links.popLast() { try router.disconnect(link) }
     try router.removeTablesAndRoutes()
     try HostFiles.unmountAndRemoveTree(directory)
@@ -80,7 +80,7 @@ public final class TestPod: Sendable {
 
   /// Opens a TCP connection from the calling thread's network namespace, and closes it.
   public static func connectFromHost(to endpoint: IPEndpoint) throws(Errno) {
-    _ = try NetworkInspector.connect(to: endpoint)
+    _ = try NetworkDiagnosticRunner.connect(to: endpoint)
   }
 
   /// Sends a DNS query over UDP from this pod, and waits for any response.
@@ -103,7 +103,7 @@ public final class TestPod: Sendable {
 
   func openConnection(to endpoint: IPEndpoint) throws(Errno) -> Socket {
     try Namespaces.withNamespace(network: namespace.procPath) { () throws(Errno) in
-      try NetworkInspector.connect(to: endpoint)
+      try NetworkDiagnosticRunner.connect(to: endpoint)
     }
   }
 

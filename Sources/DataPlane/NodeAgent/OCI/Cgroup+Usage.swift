@@ -11,15 +11,16 @@ extension Cgroup {
     return UsageSample.Counters(cpuTime: cpuTime, workingSetBytes: max(0, memoryBytes - inactive))
   }
 
-  var consumption: AttemptUsage? {
+  var consumption: ContainerAttemptUsage? {
     guard let cpuTime, cpuTime > .zero else { return nil }
     let peak = readNumber(in: selectByVersion(v1: "memory.max_usage_in_bytes", v2: "memory.peak"))
-    return AttemptUsage(cpuMicroseconds: cpuTime.nanoseconds / 1000, peakMemoryBytes: peak ?? 0)
+    return ContainerAttemptUsage(
+      cpuMicroseconds: cpuTime.nanoseconds / 1000, peakMemoryBytes: peak ?? 0)
   }
 
   var stats: CgroupStats? {
     guard let memoryBytes else { return nil }
-    let (cpu, memory) = (readStatLookup(in: "cpu.stat"), readStatLookup(in: "memory.stat"))
+    let (cpu, memory) = (readKeyedStats(in: "cpu.stat"), readKeyedStats(in: "memory.stat"))
     var result = CgroupStats()
     result.path = name
     result.periods = cpu("nr_periods")

@@ -37,10 +37,10 @@ struct Cgroup: Sendable {
   }
 
   /// Throws if the memory limit is below the current usage.
-  func setLimits(_ desired: CgroupValues) throws(HostFailure) {
+  func setLimits(_ desired: CgroupValues) throws(HostOperationError) {
     let old = values.memoryBytes
     let limit = desired.memoryBytes ?? .max
-    let tooLow = HostFailure(
+    let tooLow = HostOperationError(
       "cannot decrease the memory limit to \(limit) bytes: current usage is higher")
     // cgroup v2 would free memory by killing processes, whereas v1 returns EBUSY.
     if version == .v2, limit < old ?? .max, unreclaimableBytes >= limit { throw tooLow }
@@ -49,7 +49,7 @@ struct Cgroup: Sendable {
     {
       do throws(Errno) { try write(setting) } catch {
         if error == .busy { throw tooLow }
-        throw HostFailure(
+        throw HostOperationError(
           "cannot set \(path(of: setting.file) ?? setting.file) to \(setting.text): \(error)")
       }
     }
@@ -138,10 +138,10 @@ struct Cgroup: Sendable {
   func readNumber(in file: String) -> Int64? { Int64(readText(of: file).prefix { $0.isNumber }) }
 
   /// Returns the number in the line `name number`, or 0 if there is no such line.
-  func statValue(_ name: String, in file: String) -> Int64 { readStatLookup(in: file)(name) }
+  func statValue(_ name: String, in file: String) -> Int64 { readKeyedStats(in: file)(name) }
 
   /// Reads a file of `name number` lines once, and returns a lookup function.
-  func readStatLookup(in file: String) -> (_ name: String) -> Int64 {
+  func readKeyedStats(in file: String) -> (_ name: String) -> Int64 {
     let lines = readText(of: file).utf8.split(separator: UInt8(ascii: "\n"))
     return { name in
       let prefix = "\(name) ".utf8

@@ -32,11 +32,11 @@ struct ContainerBundle: Sendable {
   func create(
     _ spec: ContainerSpec, in sandbox: Sandbox, qosClass: PodResources.QoSClass,
     mounts: [BindMount], processNamespace: String?
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
     try remove()
     let cgroups = try ContainerCgroups(directory)
-    let host = try withHostFailure(to: "list the host's devices") { () throws(Errno) in
+    let host = try mapErrnoToHostFailure(to: "list the host's devices") { () throws(Errno) in
       try ContainerHostProperties.read(
         podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
     }
@@ -58,43 +58,45 @@ struct ContainerBundle: Sendable {
     let process = try plan.makeContainerProcess()
     let configuration = plan.makeConfigJSON(
       process, root: root.path, cgroup: cgroups.cgroupPath(container: container))
-    try withHostFailure(to: "write the OCI bundle \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "write the OCI bundle \(path)") { () throws(Errno) in
       try writeFile("process", process.encoded)
       try writeFile("config.json", Bytes(configuration.text()))
     }
   }
 
   /// Returns the document for `runc exec --process`.
-  func execProcessJSON(_ arguments: [String], isTerminal: Bool) throws(HostFailure) -> JSONValue {
-    let exec = ContainerControl.ExecOptions(arguments)
+  func execProcessJSON(_ arguments: [String], isTerminal: Bool) throws(HostOperationError)
+    -> JSONValue
+  {
+    let exec = DockerCompatibility.ExecOptions(arguments)
     var process = try readProcessSettings()
     try process.apply(exec, accounts: exec.user == nil ? ImageAccounts() : readCurrentAccounts())
     return process.ociProcessJSON(exec.command, isTerminal: isTerminal)
   }
 
   /// Reads the accounts again, because many images create or renumber their user when they start.
-  private func readCurrentAccounts() throws(HostFailure) -> ImageAccounts {
+  private func readCurrentAccounts() throws(HostOperationError) -> ImageAccounts {
     let configuration = try? JSONValue(parsing: Files.read(path + "/config.json"))
     guard let rootPath = configuration?["root"]?["path"]?.string else {
-      throw HostFailure("cannot read the OCI bundle \(path)")
+      throw HostOperationError("cannot read the OCI bundle \(path)")
     }
     return try ContainerRootFileSystem(path: rootPath, bundle: path).readAccounts()
   }
 
-  func readProcessSettings() throws(HostFailure) -> ContainerProcessSettings {
+  func readProcessSettings() throws(HostOperationError) -> ContainerProcessSettings {
     let file = path + "/process"
     let bytes = try HostFiles.read(file)
     do { return try ContainerProcessSettings(decoding: bytes) } catch {
-      throw HostFailure(PodDirectoryError.contents(path: file, error).message)
+      throw HostOperationError(PodDirectoryError.contents(path: file, error).message)
     }
   }
 
   /// The directory of the writable layer, if that is one of the `PersistentWritableLayers`.
   var persistentLayerPath: String? { try? Files.read(path + "/layer").text }
 
-  func remove() throws(HostFailure) {
+  func remove() throws(HostOperationError) {
     if let persistentLayerPath { PersistentWritableLayers.markUsed(of: persistentLayerPath) }
-    try withHostFailure(to: "remove the OCI bundle \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove the OCI bundle \(path)") { () throws(Errno) in
       // Unmount the overlay first, because its directories must not change while it is mounted.
       if Files.exists(userNamespaceMountPath) { try Mounts.removeTree(userNamespaceMountPath) }
       try Mounts.detach(path + "/rootfs")
@@ -119,7 +121,7 @@ struct ContainerBundle: Sendable {
 
   var seccompFilterPath: String { path + "/seccomp" }
 
-  private func seccompProfile(for security: ContainerSecurityContext) throws(HostFailure)
+  private func seccompProfile(for security: ContainerSecurityContext) throws(HostOperationError)
     -> SeccompProfile?
   {
     switch security.seccomp {
@@ -135,10 +137,11 @@ struct ContainerBundle: Sendable {
     }
   }
 
-  private static func readSeccompProfile(at file: String, hint: String = "") throws(HostFailure)
+  private static func readSeccompProfile(at file: String, hint: String = "")
+    throws(HostOperationError)
     -> SeccompProfile
   {
-    let bytes = try withHostFailure(to: "load the seccomp profile \(file)\(hint)") {
+    let bytes = try mapErrnoToHostFailure(to: "load the seccomp profile \(file)\(hint)") {
       () throws(Errno) in
       try Files.read(file)
     }
@@ -154,8 +157,10 @@ struct ContainerBundle: Sendable {
     "/run/keelson-" + directory.cgroupName(container: container)
   }
 
-  private func prepareRootPath(for users: Sandbox.UserNamespace?) throws(HostFailure) -> String {
-    try withHostFailure(to: "create the OCI bundle \(path)") { () throws(Errno) in
+  private func prepareRootPath(for users: Sandbox.UserNamespace?) throws(HostOperationError)
+    -> String
+  {
+    try mapErrnoToHostFailure(to: "create the OCI bundle \(path)") { () throws(Errno) in
       // Create the bundle first, because cleanup finds `userNamespaceMountPath` through it.
       try Files.makeDirectories(path)
       // The runtime rejects a root path that contains a symbolic link.

@@ -14,9 +14,10 @@ struct ContainerCgroups: Sendable {
   private let name: String
   private let directory: PodDirectory
 
-  init(_ directory: PodDirectory) throws(HostFailure) {
+  init(_ directory: PodDirectory) throws(HostOperationError) {
     self.init(
-      directory, in: try withHostFailure(to: "find the cgroup hierarchy", ParentCgroup.discover))
+      directory,
+      in: try mapErrnoToHostFailure(to: "find the cgroup hierarchy", ParentCgroup.discover))
   }
 
   init(_ directory: PodDirectory, in parent: ParentCgroup) {
@@ -36,33 +37,36 @@ struct ContainerCgroups: Sendable {
 
   /// Creates the pod's cgroup. While containers run in it, its limits are only raised. `resize`
   /// lowers them, after lowering those of the containers.
-  func ensurePodCgroup(_ resources: PodResources) throws(HostFailure) {
+  func ensurePodCgroup(_ resources: PodResources) throws(HostOperationError) {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
       // No container can start with less than 1 MiB, and the kernel's error would not point to the
       // usual cause, a missing unit.
-      throw HostFailure(
+      throw HostOperationError(
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
-    let (missing, isInUse) = try withHostFailure(
+    let (missing, isInUse) = try mapErrnoToHostFailure(
       to: "create the cgroup \(ParentCgroup.path)/\(name)"
     ) { () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups()) }
-    if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
+    if let message = missing.compactMap(\.enforcementError).first {
+      throw HostOperationError(message)
+    }
     let values = CgroupValues(resources.total)
     try pod.setLimits(isInUse ? values.withLimitsRaised(to: pod.values) : values)
   }
 
   /// Limits the processes and threads of the whole pod, if the host has the `pids` controller. The
   /// node agent does not start without that controller if the user has set a limit.
-  func limitPIDs(to limit: Int64?) throws(HostFailure) {
+  func limitPIDs(to limit: Int64?) throws(HostOperationError) {
     let (pod, setting) = (pod, CgroupValues.FileSetting.pidLimit(limit))
     guard pod.hasControllerFile(setting.file) else { return }
-    try withHostFailure(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting)
+    try mapErrnoToHostFailure(to: "set the pod's PID limit") { () throws(Errno) in
+      try pod.write(setting)
     }
   }
 
   /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
-  func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
+  func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostOperationError) {
     try HugePagePools.createLimitedCgroup(
       group: cgroupPath(container: container), to: limits, in: parent.hierarchy)
   }
@@ -71,7 +75,7 @@ struct ContainerCgroups: Sendable {
   /// exceeds its pod's.
   func resize(
     pod resources: PodResources, containers: [String: ContainerResources]
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     try ensurePodCgroup(resources)
     for (name, resources) in containers.sorted(by: { $0.key < $1.key }) {
       try cgroup(container: name).setLimits(CgroupValues(resources))
@@ -79,14 +83,14 @@ struct ContainerCgroups: Sendable {
     try pod.setLimits(CgroupValues(resources.total))
   }
 
-  func remove(container: String) throws(HostFailure) {
-    try withHostFailure(
+  func remove(container: String) throws(HostOperationError) {
+    try mapErrnoToHostFailure(
       to: "remove the cgroup \(cgroupPath(container: container))",
       cgroup(container: container).remove)
   }
 
-  func removeAll() throws(HostFailure) {
-    try withHostFailure(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
+  func removeAll() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
     parent.removeIfEmpty()
   }
 

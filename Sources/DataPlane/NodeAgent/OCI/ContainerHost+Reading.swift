@@ -63,27 +63,31 @@ extension ContainerHostProperties {
 
 extension ContainerHostProperties.Device {
   /// Returns the device, or all devices below a directory such as /dev/dri.
-  static func findDevices(_ request: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
+  static func findDevices(_ request: ContainerEdits.DeviceNode) throws(HostOperationError) -> [Self]
+  {
     guard (try? Files.status(request.hostPath))?.kind == .directory else {
       return [try Self(request)]
     }
-    let found = try withHostFailure(to: "list \(request.hostPath)") { () throws(Errno) in
+    let found = try mapErrnoToHostFailure(to: "list \(request.hostPath)") { () throws(Errno) in
       try ContainerHostProperties.findDevices(in: request.hostPath)
     }
-    return try found.map { device throws(HostFailure) in
+    return try found.map { device throws(HostOperationError) in
       let path = request.path + device.path.dropFirst(request.hostPath.count)
       return try Self(.init(path: path, hostPath: device.path, permissions: request.permissions))
     }
   }
 
-  init(_ request: ContainerEdits.DeviceNode) throws(HostFailure) {
-    let path = try withHostFailure(to: "find the device \(request.hostPath)") { () throws(Errno) in
+  init(_ request: ContainerEdits.DeviceNode) throws(HostOperationError) {
+    let path = try mapErrnoToHostFailure(to: "find the device \(request.hostPath)") {
+      () throws(Errno) in
       let file = try Files.resolvePath(
         request.hostPath, in: Files.open("/", [.read, .directory]), .asRoot)
       defer { extendLifetime(file) }
       return try Files.linkTarget(file.procPath)
     }
-    guard let node = DeviceNode(at: path) else { throw HostFailure("\(path) is not a device") }
+    guard let node = DeviceNode(at: path) else {
+      throw HostOperationError("\(path) is not a device")
+    }
     self.init(
       path: request.path, isBlock: node.isBlock, number: (node.major, node.minor),
       mode: request.mode ?? node.mode,

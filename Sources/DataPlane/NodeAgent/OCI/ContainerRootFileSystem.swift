@@ -19,7 +19,7 @@ struct ContainerRootFileSystem {
   /// Mounts the layers, given from bottom to top. `persistentLayer` is a directory from
   /// `PersistentWritableLayers`.
   func mount(layers: [String], users: Sandbox.UserNamespace?, persistentLayer: String? = nil)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     // Keep only the topmost copy of a repeated layer. The kernel rejects duplicate directories, and
     // that copy hides the lower ones anyway.
@@ -27,16 +27,16 @@ struct ContainerRootFileSystem {
     var lower = layers.reversed().filter { seen.insert($0).inserted }
     // The image store can add one layer of directory metadata to the layers of an image.
     guard lower.count <= Self.layersMax + 1 else {
-      throw HostFailure(
+      throw HostOperationError(
         "the image has \(lower.count) layers; at most \(Self.layersMax) can be mounted: "
           + "rebuild the image with fewer layers")
     }
     if let users {
-      lower = try withHostFailure(
+      lower = try mapErrnoToHostFailure(
         to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)"
       ) { () throws(Errno) in try createIDMappedMounts(lower, into: users) }
     }
-    try withHostFailure(
+    try mapErrnoToHostFailure(
       to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)"
     ) { () throws(Errno) in
       let upper = (persistentLayer ?? bundle) + "/upper"
@@ -60,13 +60,14 @@ struct ContainerRootFileSystem {
     }
   }
 
-  func readAccounts() throws(HostFailure) -> ImageAccounts {
+  func readAccounts() throws(HostOperationError) -> ImageAccounts {
     ImageAccounts(passwd: try readText(of: "/etc/passwd"), group: try readText(of: "/etc/group"))
   }
 
   /// Returns the contents of a file in the image, or an empty string if it does not exist.
-  func readText(of file: String) throws(HostFailure) -> String {
-    let text: String? = try withHostFailure(to: "read the image's \(file)") { () throws(Errno) in
+  func readText(of file: String) throws(HostOperationError) -> String {
+    let text: String? = try mapErrnoToHostFailure(to: "read the image's \(file)") {
+      () throws(Errno) in
       guard let found = try locateFile(file) else { return "" }
       // Opening a FIFO would block, and opening a device file would access the host's device.
       let status = try found.status()
@@ -74,7 +75,7 @@ struct ContainerRootFileSystem {
       return try Files.read(found.procPath).text
     }
     guard let text else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(file) in the image must be a regular file of at most \(Self.textBytesMax) bytes")
     }
     return text
@@ -82,18 +83,18 @@ struct ContainerRootFileSystem {
 
   /// Creates a directory on the node's disk for each `VOLUME` of the image. As under containerd, it
   /// starts as a copy of the image's directory.
-  func createVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
+  func createVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostOperationError)
     -> [BindMount]
   {
     guard targets.count <= Self.volumesMax else {
-      throw HostFailure(
+      throw HostOperationError(
         "the image declares \(targets.count) volumes; the limit is \(Self.volumesMax)")
     }
     var mounts: [BindMount] = []
     for target in targets {
       let source = "\(bundle)/volumes/\(mounts.count)"
       var original: String?
-      let isMountable = try withHostFailure(to: "create the image's volume \(target)") {
+      let isMountable = try mapErrnoToHostFailure(to: "create the image's volume \(target)") {
         () throws(Errno) in
         if let found = try locateFile(target) {
           original = try Files.linkTarget(found.procPath)
@@ -116,16 +117,17 @@ struct ContainerRootFileSystem {
   }
 
   /// Copies a directory with its owners, modes and attributes, without following symbolic links.
-  private static func copyDirectory(_ source: String, to target: String) throws(HostFailure) {
+  private static func copyDirectory(_ source: String, to target: String) throws(HostOperationError)
+  {
     guard let program = Process.findExecutable("cp", path: SubprocessResult.searchPath) else {
-      throw HostFailure(
+      throw HostOperationError(
         "the cp program is not installed on the node: install the coreutils package")
     }
     let run = try SubprocessResult(
       ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
       timeout: copyTimeout)
     guard run.hasSucceeded else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.errorSummary)")
     }
   }

@@ -20,8 +20,8 @@ public struct OCIRuntime: Sendable {
   /// It waits for a child process, so no other thread may reap children concurrently.
   public static func find(
     nodeDirectory: String, handlers: RuntimeHandlers = .wellKnown
-  ) -> Result<OCIRuntime, HostFailure> {
-    Result { () throws(HostFailure) in
+  ) -> Result<OCIRuntime, HostOperationError> {
+    Result { () throws(HostOperationError) in
       try checkHost(nodeDirectory: nodeDirectory)
       let path = try findExecutablePath(
         of: handlers.resolvingInstalledHandlers(isInstalled: isInstalled).defaultProgram)
@@ -44,44 +44,46 @@ public struct OCIRuntime: Sendable {
     }
   }
 
-  static func findExecutablePath(of program: String) throws(HostFailure) -> String {
+  static func findExecutablePath(of program: String) throws(HostOperationError) -> String {
     guard let path = Process.findExecutable(program, path: searchPath) else {
       let isPackaged = [RuntimeHandlers.runc, RuntimeHandlers.crun].contains(program)
-      throw HostFailure(
+      throw HostOperationError(
         "\(program) is not installed"
           + (isPackaged ? " (on Debian: apt-get install \(program))" : ""))
     }
     return path
   }
 
-  private static func checkHost(nodeDirectory: String) throws(HostFailure) {
-    guard Machine.userID == 0 else { throw HostFailure("only root can run containers") }
+  private static func checkHost(nodeDirectory: String) throws(HostOperationError) {
+    guard Machine.userID == 0 else { throw HostOperationError("only root can run containers") }
     guard !nodeDirectory.contains(byte: ",") else {
-      throw HostFailure(
+      throw HostOperationError(
         "runc does not support paths that contain a comma: "
           + "use a directory other than \(nodeDirectory)")
     }
     for name in requiredCapabilities
     where !ContainerHostProperties.ownCapabilities.containsCapability(name) {
-      throw HostFailure(
+      throw HostOperationError(
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")
     }
     // Older kernels cannot always distinguish a mount point from a directory, so a recursive
     // removal could descend into a mount.
-    let release = try withHostFailure(to: "read the kernel version") { () throws(Errno) in
+    let release = try mapErrnoToHostFailure(to: "read the kernel version") { () throws(Errno) in
       try Files.read("/proc/sys/kernel/osrelease").text.filter { !$0.isNewline }
     }
     let numbers = release.split { !$0.isNumber }.compactMap { Int($0) }
     guard !numbers.lexicographicallyPrecedes([5, 12]) else {
-      throw HostFailure("containers require Linux 5.12 or later, but this host runs \(release)")
+      throw HostOperationError(
+        "containers require Linux 5.12 or later, but this host runs \(release)")
     }
-    let hierarchy = try withHostFailure(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
+    let hierarchy = try mapErrnoToHostFailure(
+      to: "find the cgroup hierarchy", CgroupHierarchy.discover)
     for controller in ["cpu", "memory"] {
       guard let mount = hierarchy.mountPoint(of: controller),
         hierarchy.mode != .v2 || hierarchy.unifiedControllers.contains(controller)
       else {
-        throw HostFailure(
+        throw HostOperationError(
           "containers require the \(controller) cgroup controller, which is not enabled: "
             + (hierarchy.mode == .none
               ? "run 'mount -t cgroup2 none /sys/fs/cgroup'"
@@ -91,7 +93,7 @@ public struct OCIRuntime: Sendable {
       do throws(Errno) {
         _ = try Files.open(mount + "/cgroup.procs", .write)
       } catch {
-        throw HostFailure(
+        throw HostOperationError(
           "cannot write to the cgroups in \(mount) (\(error)): mount them read-write; "
             + "if Keelson runs in a container, start that with --privileged")
       }
@@ -102,7 +104,7 @@ public struct OCIRuntime: Sendable {
     }
     let space = try HostFiles.fileSystemSpace(directory)
     guard space.fileSystem != overlayFileSystem else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(nodeDirectory) is on overlayfs, which cannot store container root file systems: "
           + "run 'keelson down', and use --dir to choose a directory on another file system, "
           + "such as a Docker volume")
@@ -110,16 +112,17 @@ public struct OCIRuntime: Sendable {
   }
 
   /// crun fails to create any container if both cgroup versions have controllers.
-  private static func checkCgroupsForCrun() throws(HostFailure) {
-    let hierarchy = try withHostFailure(to: "find the cgroup hierarchy", CgroupHierarchy.discover)
+  private static func checkCgroupsForCrun() throws(HostOperationError) {
+    let hierarchy = try mapErrnoToHostFailure(
+      to: "find the cgroup hierarchy", CgroupHierarchy.discover)
     guard hierarchy.mode == .hybrid, !hierarchy.unifiedControllers.isEmpty else { return }
-    throw HostFailure(
+    throw HostOperationError(
       "crun does not support this host's hybrid cgroups; use runc (on Debian: apt-get install runc)"
     )
   }
 
-  private static func version(of path: String) throws(HostFailure) -> String {
-    let text = try withHostFailure(to: "run \(path) --version") { () throws(Errno) in
+  private static func version(of path: String) throws(HostOperationError) -> String {
+    let text = try mapErrnoToHostFailure(to: "run \(path) --version") { () throws(Errno) in
       let pipe = try Pipe()
       var specification = ProcessSpecification(path, ["--version"])
       specification.descriptors = [nil, pipe.writer.rawValue, nil]
@@ -133,7 +136,7 @@ public struct OCIRuntime: Sendable {
     guard let index = fields.firstIndex(where: { $0.lowercased().hasPrefix("version") }),
       index > 0, index + 1 < fields.count
     else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(path) --version did not print a version: run it to see its error, "
           + "and check that the program is an OCI runtime")
     }

@@ -22,17 +22,18 @@ struct PersistentWritableLayers: Sendable {
   private var path: String { node.path + "/container-files" }
 
   /// Returns the directory of the container's layer, or nil if the layer is not to be kept.
-  func claimLayer(_ options: ContainerOptions, container: String, of pod: PodDirectory)
-    throws(HostFailure) -> String?
+  func claimLayer(_ options: ContainerAnnotationOptions, container: String, of pod: PodDirectory)
+    throws(HostOperationError) -> String?
   {
     guard let name = options.layerName else { return nil }
     try HostFiles.makeDirectories(path, mode: 0o700)
     guard let spec = try? pod.readSpec().map({ try JSONValue(parsing: $0.value) }) else {
-      throw HostFailure("cannot read the desired state in \(pod.path)")
+      throw HostOperationError("cannot read the desired state in \(pod.path)")
     }
     let namespace = Self.namespaceUID(of: spec)
-    return try withDirectoryLock(path) { () throws(HostFailure) in
-      try withHostFailure(to: "open the container's files in \(path)/\(name)") { () throws(Errno) in
+    return try withDirectoryLock(path) { () throws(HostOperationError) in
+      try mapErrnoToHostFailure(to: "open the container's files in \(path)/\(name)") {
+        () throws(Errno) in
         let prefix = "\(path)/\(name)/\(container)_\(options.replica)_"
         let existing = try layerPaths(named: name).filter { $0.hasPrefix(bytes: prefix) }
         if let owned = existing.first(where: { Self.owner(of: $0) == pod.uid }) { return owned }
@@ -55,12 +56,12 @@ struct PersistentWritableLayers: Sendable {
   }
 
   /// Removes the layers of a pod that was evicted to free disk space.
-  func removeIfEvicted(_ pod: PodDirectory) throws(HostFailure) {
+  func removeIfEvicted(_ pod: PodDirectory) throws(HostOperationError) {
     guard Files.exists(path), let failure = try? pod.readDesiredState()?.failure,
       ["ephemeral-storage", "inodes"].contains(where: { failure.message.contains(bytes: $0) })
     else { return }
-    try withDirectoryLock(path) { () throws(HostFailure) in
-      try withHostFailure(to: "remove the files of an evicted pod from \(path)") {
+    try withDirectoryLock(path) { () throws(HostOperationError) in
+      try mapErrnoToHostFailure(to: "remove the files of an evicted pod from \(path)") {
         () throws(Errno) in
         for name in try Files.list(path) where !name.hasPrefix(bytes: ".") {
           for layer in try layerPaths(named: name) where Self.owner(of: layer) == pod.uid {
@@ -80,7 +81,7 @@ struct PersistentWritableLayers: Sendable {
     for pod in try node.listPodDirectories() {
       guard let spec = try pod.readSpec() else { continue }
       let json = try JSONValue(parsing: spec.value)
-      for name in ContainerOptions.layerNames(of: json) {
+      for name in ContainerAnnotationOptions.retainedLayerNames(of: json) {
         unused.remove(name)
         for layer in try layerPaths(named: name) where Self.owner(of: layer) == pod.uid {
           // Ignore errors, because the sweep must continue on a full disk.

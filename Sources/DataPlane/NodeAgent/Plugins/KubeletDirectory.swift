@@ -35,14 +35,14 @@ struct KubeletDirectory: Sendable {
 
   /// Makes the directory a shared mount, unless it is on one, so that the mounts of a CSI driver's
   /// container reach the host. Call it before mounting anything there, which it would hide.
-  func makeSharedMount() throws(HostFailure) {
+  func makeSharedMount() throws(HostOperationError) {
     // The agent and several pod supervisors may do this at the same time.
     let lock = try HostFiles.lockDirectory(path)
     defer { extendLifetime(lock) }
     let propagation = BindMount.Propagation.bidirectional
     guard (try? propagation.checkSupported(at: path)) == nil else { return }
     if !Mounts.isMountPoint(path) {
-      try withHostFailure(to: "create \(bindMarkerPath)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "create \(bindMarkerPath)") { () throws(Errno) in
         try Files.open(bindMarkerPath, [.write, .create]).close()
       }
     }
@@ -53,11 +53,11 @@ struct KubeletDirectory: Sendable {
   private var bindMarkerPath: String { path + "/.keelson-bind" }
 
   /// Undoes `makeSharedMount`, unless the directory belongs to another node.
-  func undoSharedMount(for node: NodeDirectory) throws(HostFailure) {
+  func undoSharedMount(for node: NodeDirectory) throws(HostOperationError) {
     guard Files.exists(bindMarkerPath),
       isPrivate || (try? Files.linkTarget(Self.ownerLink)) == node.resolved.path
     else { return }
-    try withHostFailure(to: "unmount \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "unmount \(path)") { () throws(Errno) in
       try Mounts.detach(path)
       try Files.remove(bindMarkerPath)
     }
@@ -65,9 +65,9 @@ struct KubeletDirectory: Sendable {
 
   /// Removes a former mount point and the directories that it leaves empty. It never removes a
   /// volume's files, and throws if something is still mounted there.
-  func removeMountPoint(_ name: String) throws(HostFailure) {
+  func removeMountPoint(_ name: String) throws(HostOperationError) {
     let target = translateToHostPath(name)
-    try withHostFailure(to: "remove the mount point \(target)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove the mount point \(target)") { () throws(Errno) in
       do throws(Errno) { try Files.removeDirectory(target) } catch .notDirectory {
         try Files.remove(target)
       } catch .notFound, .directoryNotEmpty {

@@ -57,32 +57,33 @@ final class NodePlugins {
     }
   }
 
-  func mount(_ request: MountRequest, completion: @escaping (HostFailure?) -> Void) {
-    runOnWorker({ [volumes] () throws(HostFailure) in try volumes.mount(request) }) { result in
+  func mount(_ request: MountRequest, completion: @escaping (HostOperationError?) -> Void) {
+    runOnWorker({ [volumes] () throws(HostOperationError) in try volumes.mount(request) }) {
+      result in
       if case .failure(let failure) = result { completion(failure) } else { completion(nil) }
     }
   }
 
   func measureVolume(_ request: MountRequest, completion: @escaping (VolumeStats?) -> Void) {
-    loop.offload(
+    loop.runInBackground(
       to: workers, { [volumes] in volumes.measureVolume(request) }, completion: completion)
   }
 
   func execute(
     _ operation: DesiredVolumeState, forVolume name: String,
-    completion: @escaping (VolumeOutcome) -> Void
+    completion: @escaping (VolumeOperationResult) -> Void
   ) {
-    loop.offload(
+    loop.runInBackground(
       to: workers, { [volumes] in volumes.execute(operation, forVolume: name) },
       completion: completion)
   }
 
   func allocate(
     _ request: DeviceRequest, for pod: PodDirectory,
-    completion: @escaping (Result<ContainerEdits, HostFailure>) -> Void
+    completion: @escaping (Result<ContainerEdits, HostOperationError>) -> Void
   ) {
-    let work: @Sendable () throws(HostFailure) -> ContainerEdits = {
-      [allocator, claims] () throws(HostFailure) in
+    let work: @Sendable () throws(HostOperationError) -> ContainerEdits = {
+      [allocator, claims] () throws(HostOperationError) in
       try allocator.allocate(
         request, cdiDevices: claims.prepareClaims(request.claims.get(), for: pod), for: pod)
     }
@@ -90,9 +91,9 @@ final class NodePlugins {
   }
 
   private func runOnWorker<Value: Sendable>(
-    _ work: @escaping @Sendable () throws(HostFailure) -> Value,
-    then completion: @escaping (Result<Value, HostFailure>) -> Void
+    _ work: @escaping @Sendable () throws(HostOperationError) -> Value,
+    then completion: @escaping (Result<Value, HostOperationError>) -> Void
   ) {
-    loop.offload(to: workers, { Result(catching: work) }, completion: completion)
+    loop.runInBackground(to: workers, { Result(catching: work) }, completion: completion)
   }
 }

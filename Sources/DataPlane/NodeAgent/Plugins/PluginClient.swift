@@ -26,7 +26,7 @@ struct PluginClient: Sendable {
   /// An error with the status `tolerated` is returned as an empty response.
   @discardableResult
   func send(_ call: PluginCall, to socket: String, tolerating tolerated: GRPCStatusCode? = nil)
-    throws(HostFailure) -> PluginMessage
+    throws(HostOperationError) -> PluginMessage
   {
     let result: Result<Bytes, GRPCCallError> = try waitSynchronously { finish in
       let client = grpcClient(to: socket)
@@ -42,14 +42,16 @@ struct PluginClient: Sendable {
       return PluginMessage()
     case .failure(let error):
       let method = call.method.split(byte: "/").last ?? ""
-      throw HostFailure("\(method) failed: \(Self.describe(error, socket: socket))")
+      throw HostOperationError("\(method) failed: \(Self.describe(error, socket: socket))")
     }
   }
 
   func waitSynchronously<Value: Sendable>(
     for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void
-  ) throws(HostFailure) -> Value {
-    try withHostFailure(to: "wait for a response") { () throws(Errno) in try loop.wait(for: start) }
+  ) throws(HostOperationError) -> Value {
+    try mapErrnoToHostFailure(to: "wait for a response") { () throws(Errno) in
+      try loop.wait(for: start)
+    }
   }
 
   private static func describe(_ error: GRPCCallError, socket: String) -> String {

@@ -148,7 +148,7 @@ final class PluginRegistry {
     let candidates = sockets.keys.filter {
       if case .registered(.dra) = sockets[$0] { true } else { false }
     }
-    client.loop.offload(
+    client.loop.runInBackground(
       to: workers,
       { candidates.filter { (try? client.send(PluginInfo.call, to: $0.path)) == nil } },
       completion: { [weak self] unresponsive in
@@ -180,17 +180,17 @@ final class PluginRegistry {
   private func register(_ socket: PluginSocketFile, failures: Int) {
     sockets[socket] = .registering(failures: failures)
     let (client, kubelet, devices) = (client, kubelet, devices)
-    let work: @Sendable () -> Result<RegisteredPlugin, HostFailure> = {
-      Result { () throws(HostFailure) in
+    let work: @Sendable () -> Result<RegisteredPlugin, HostOperationError> = {
+      Result { () throws(HostOperationError) in
         try PluginRegistry.handshake(at: socket.path, client, kubelet, devices)
       }
     }
-    client.loop.offload(
+    client.loop.runInBackground(
       to: workers, { work() }, completion: { [weak self] in self?.finishRegistration(socket, $0) })
   }
 
   private func finishRegistration(
-    _ socket: PluginSocketFile, _ result: Result<RegisteredPlugin, HostFailure>
+    _ socket: PluginSocketFile, _ result: Result<RegisteredPlugin, HostOperationError>
   ) {
     let isLastInitial = initialSockets.remove(socket) != nil && initialSockets.isEmpty
     var isRegistered = false
@@ -216,10 +216,10 @@ final class PluginRegistry {
   /// Requests a plugin's info, and notifies it of the registration result. Blocks the thread.
   private static func handshake(
     at socket: String, _ client: PluginClient, _ kubelet: KubeletDirectory, _ devices: DevicePlugins
-  ) throws(HostFailure) -> RegisteredPlugin {
+  ) throws(HostOperationError) -> RegisteredPlugin {
     let response = try client.send(PluginInfo.call, to: socket)
     var plugin = RegisteredPlugin.device
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       let info = try PluginInfo(response)
       let endpoint = info.endpoint.isEmpty ? socket : kubelet.translateToHostPath(info.endpoint)
       switch info.kind {

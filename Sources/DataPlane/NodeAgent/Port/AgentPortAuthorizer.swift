@@ -10,7 +10,7 @@ import Transport
 /// `RequestAccessCheck` to an API server. Use it only on the loop's thread.
 final class AgentPortAuthorizer {
   /// Receives nil if the request is allowed.
-  typealias Completion = (AgentPortError?) -> Void
+  typealias Completion = (AgentHTTPError?) -> Void
 
   private let node: String
   private let configuration: AgentPortConfiguration
@@ -37,7 +37,7 @@ final class AgentPortAuthorizer {
   }
 
   /// `path` contains the segments by which the request will be routed. `completion` may be called
-  /// synchronously, and is not called after `cancelCheck`.
+  /// synchronously, and is not called after `cancelAuthorization`.
   func authorize(
     _ request: HTTPRequest, path: [String], on id: HTTPStreamID, completion: @escaping Completion
   ) {
@@ -55,16 +55,16 @@ final class AgentPortAuthorizer {
           authorization: request.fields["authorization"], node: node, permissions: permissions)
       }
     checks[id] = (check, completion)
-    advanceCheck(id)
+    continueAuthorization(id)
   }
 
-  func cancelCheck(_ id: HTTPStreamID) { checks[id] = nil }
+  func cancelAuthorization(_ id: HTTPStreamID) { checks[id] = nil }
 
-  private func advanceCheck(_ id: HTTPStreamID) {
+  private func continueAuthorization(_ id: HTTPStreamID) {
     while let step = checks[id]?.check.next {
       switch step {
-      case .allow: return finishCheck(id, nil)
-      case .reject(let rejection): return finishCheck(id, rejection)
+      case .allow: return completeAuthorization(id, nil)
+      case .reject(let rejection): return completeAuthorization(id, rejection)
       case .review(let review):
         // Use a digest as the key, so that the cache does not store tokens.
         let key = Digest.hash(review.call.body, .sha256)
@@ -76,7 +76,7 @@ final class AgentPortAuthorizer {
     }
   }
 
-  private func finishCheck(_ id: HTTPStreamID, _ rejection: AgentPortError?) {
+  private func completeAuthorization(_ id: HTTPStreamID, _ rejection: AgentHTTPError?) {
     checks.removeValue(forKey: id)?.completion(rejection)
   }
 
@@ -84,8 +84,8 @@ final class AgentPortAuthorizer {
     let waiting = reviews[key]?.count
     guard waiting.map({ $0 < Self.requestsPerReviewMax }) ?? (reviews.count < Self.reviewsMax)
     else {
-      return finishCheck(
-        id, AgentPortError(.tooManyRequests, "too many requests await authorization; try again\n"))
+      return completeAuthorization(
+        id, AgentHTTPError(.tooManyRequests, "too many requests await authorization; try again\n"))
     }
     reviews[key, default: []].append(id)
     guard waiting == nil else { return }
@@ -93,7 +93,7 @@ final class AgentPortAuthorizer {
   }
 
   private func handleReviewResult(
-    _ outcome: Result<NodeAccessReview.Result, HostFailure>, key: Bytes
+    _ outcome: Result<NodeAccessReview.Result, HostOperationError>, key: Bytes
   ) {
     let waiting = reviews.removeValue(forKey: key) ?? []
     switch outcome {
@@ -102,7 +102,7 @@ final class AgentPortAuthorizer {
       cache.add(result, for: key, at: Machine.now())
       for id in waiting {
         checks[id]?.check.handle(result)
-        advanceCheck(id)
+        continueAuthorization(id)
       }
     case .failure(let failure):
       if !isFailing {
@@ -111,7 +111,7 @@ final class AgentPortAuthorizer {
       isFailing = true
       // The client may be anonymous, so the details stay in the log.
       let text = "cannot check the credentials with an API server; see the node agent's log\n"
-      for id in waiting { finishCheck(id, AgentPortError(.serviceUnavailable, text)) }
+      for id in waiting { completeAuthorization(id, AgentHTTPError(.serviceUnavailable, text)) }
     }
   }
 }

@@ -91,12 +91,12 @@ final class KubeletAPIServer {
 
   private func routeRequest(
     _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
-  ) throws(AgentPortError) {
+  ) throws(AgentHTTPError) {
     // Require POST, so that a user with only read access to `nodes/proxy` cannot read volumes
     // through an API server.
     if request.method == "POST", (2...3).contains(parts.count), parts[0] == "volumes" {
       guard configuration.isAPIServer(request.peer) else {
-        throw AgentPortError(.forbidden, "only the control plane can copy volumes\n")
+        throw AgentHTTPError(.forbidden, "only the control plane can copy volumes\n")
       }
       if parts.count == 2 {
         try volumes?.startDownload(parts[1], on: id)
@@ -106,9 +106,9 @@ final class KubeletAPIServer {
       return
     }
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty
-    else { throw AgentPortError(.methodNotAllowed, "Method Not Allowed\n") }
+    else { throw AgentHTTPError(.methodNotAllowed, "Method Not Allowed\n") }
     guard let query = URLQuery(request.query.array[...]) else {
-      throw AgentPortError(.badRequest, "the query string is not valid percent-encoded UTF-8")
+      throw AgentHTTPError(.badRequest, "the query string is not valid percent-encoded UTF-8")
     }
     let purpose: StreamOperation
     switch (parts.first, parts.count) {
@@ -126,15 +126,15 @@ final class KubeletAPIServer {
     case ("exec", 4): purpose = try .parseExec(in: parts[3], query)
     case ("attach", 4): purpose = try .parseAttach(to: parts[3], query)
     case ("portForward", 3): purpose = try .parsePortForward(query)
-    default: throw AgentPortError(.notFound, "404 page not found\n")
+    default: throw AgentHTTPError(.notFound, "404 page not found\n")
     }
     guard let pod = logLocator.logInfo(namespace: parts[1], name: parts[2]) else {
-      throw AgentPortError(.notFound, "pod does not exist")
+      throw AgentHTTPError(.notFound, "pod does not exist")
     }
     try startSession(purpose, in: pod, request.fields, on: id)
   }
 
-  private func serve(path: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentPortError)
+  private func serve(path: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentHTTPError)
   {
     if path.dropLast() == ["metrics"],
       let component = ComponentMetricsProxy.Component(rawValue: path[1])
@@ -162,31 +162,31 @@ final class KubeletAPIServer {
       reply(.success(NodeHTTPEndpoints.Response(json: ["kubeletconfig": .object(settings)])))
     case ["gone"]:
       do { endpoints.serveDeletedPods(try DeletedPodQuery(forAgent: query), reply) } catch {
-        throw AgentPortError(.badRequest, error.message)
+        throw AgentHTTPError(.badRequest, error.message)
       }
-    default: throw AgentPortError(.notFound, "404 page not found\n")
+    default: throw AgentHTTPError(.notFound, "404 page not found\n")
     }
   }
 
-  private func serve(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(AgentPortError) {
-    guard let probe else { throw AgentPortError(.badRequest, "invalid network probe request") }
+  private func serve(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(AgentHTTPError) {
+    guard let probe else { throw AgentHTTPError(.badRequest, "invalid network probe request") }
     let podInfo = probe.pod.flatMap { logLocator.logInfo(namespace: $0.namespace, name: $0.name) }
     guard probe.pod == nil || podInfo != nil else {
-      throw AgentPortError(.notFound, "pod does not exist")
+      throw AgentHTTPError(.notFound, "pod does not exist")
     }
     let pod = podInfo.map { PodDirectory("\(podsDirectory)/\($0.uid)") }
-    let inspector: NetworkInspector
+    let inspector: NetworkDiagnosticRunner
     let pool: WorkerPool
     do {
-      inspector = NetworkInspector(
+      inspector = NetworkDiagnosticRunner(
         pod: pod, namespace: try pod?.readDesiredState()?.sandbox?.network,
         enforcesPolicies: enforcesPolicies)
       pool = try inspectorPool ?? WorkerPool(threads: 2)
     } catch {
-      throw AgentPortError(.internalServerError, "\(error)")
+      throw AgentHTTPError(.internalServerError, "\(error)")
     }
     inspectorPool = pool
-    loop.offload(to: pool) {
+    loop.runInBackground(to: pool) {
       inspector.run(probe.kind)
     } completion: { [server] result in
       server.respond(json: result.json, on: id)
@@ -195,13 +195,13 @@ final class KubeletAPIServer {
 
   private func startSession(
     _ purpose: StreamOperation, in pod: PodLogInfo, _ fields: HeaderFields, on id: HTTPStreamID
-  ) throws(AgentPortError) {
+  ) throws(AgentHTTPError) {
     let connector = PodConnector(
       PodDirectory("\(podsDirectory)/\(pod.uid)"), logLocator: logLocator, loop: loop)
     if case .command(let request) = purpose,
       !connector.runningContainers.contains(request.container)
     {
-      throw AgentPortError(.internalServerError, "container not found (\"\(request.container)\")")
+      throw AgentHTTPError(.internalServerError, "container not found (\"\(request.container)\")")
     }
     let session = try StreamSession(purpose, fields: fields) { Digest.hash($0, .sha1) }
     let connection = StreamSessionRunner(session, connector: connector, logger: logger) {
@@ -218,7 +218,7 @@ extension KubeletAPIServer: AgentPortDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let path = request.path.text.split(byte: "/").map(String.init)
     authorizer.authorize(request, path: path, on: stream) { [self] rejection in
-      do throws(AgentPortError) {
+      do throws(AgentHTTPError) {
         if let rejection { throw rejection }
         try routeRequest(request, path: path, on: stream)
       } catch {
@@ -228,7 +228,7 @@ extension KubeletAPIServer: AgentPortDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    authorizer.cancelCheck(stream)
+    authorizer.cancelAuthorization(stream)
     logs?.removeStream(stream)
     systemLogs.cancelDownload(stream)
     volumes?.cancelDownload(stream)

@@ -32,10 +32,10 @@ final class SystemLogHandler {
 
   /// `segments` are the percent-encoded path segments after `/logs`.
   func handleRequest(_ segments: [String], _ query: URLQuery, on id: HTTPStreamID)
-    throws(AgentPortError)
+    throws(AgentHTTPError)
   {
     guard query["query"] == nil else {
-      throw AgentPortError(
+      throw AgentHTTPError(
         .badRequest, "node log queries are not supported; request a file, such as /logs/syslog\n")
     }
     let names = segments.compactMap {
@@ -44,15 +44,15 @@ final class SystemLogHandler {
     let path = names.joined(separator: "/")
     guard names.count == segments.count, !path.utf8.contains(0),
       !path.split(byte: "/").contains("..")
-    else { throw AgentPortError(.badRequest, "invalid URL path\n") }
+    else { throw AgentHTTPError(.badRequest, "invalid URL path\n") }
     guard downloads.count < Self.downloadsMax else {
-      throw AgentPortError(.tooManyRequests, "too many log files are being downloaded; try again\n")
+      throw AgentHTTPError(.tooManyRequests, "too many log files are being downloaded; try again\n")
     }
     do throws(Errno) { try serveFileOrListing(path, on: id) } catch {
       if error == .notFound || error == .notDirectory {
-        throw AgentPortError(.notFound, "404 page not found\n")
+        throw AgentHTTPError(.notFound, "404 page not found\n")
       }
-      throw AgentPortError(
+      throw AgentHTTPError(
         .internalServerError, "cannot read \(Self.directory)/\(path): \(error)\n")
     }
   }

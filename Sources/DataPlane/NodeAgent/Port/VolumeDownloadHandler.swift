@@ -39,18 +39,20 @@ final class VolumeDownloadHandler {
     snapshot = VolumeSnapshot(node: node)
     worker = try WorkerPool(threads: 1)
     if snapshot.exists {
-      runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.cleanUpInterruptedBackup() }
+      runCleanupOnWorker { snapshot throws(HostOperationError) in
+        try snapshot.cleanUpInterruptedBackup()
+      }
     }
   }
 
-  func startDownload(_ name: String, on id: HTTPStreamID) throws(AgentPortError) {
+  func startDownload(_ name: String, on id: HTTPStreamID) throws(AgentHTTPError) {
     guard download == nil else {
-      throw AgentPortError(.tooManyRequests, "another backup is copying this node's volumes\n")
+      throw AgentHTTPError(.tooManyRequests, "another backup is copying this node's volumes\n")
     }
     let download = Download(id)
     self.download = download
-    loop.offload(to: worker) { [snapshot] in
-      Result { () throws(HostFailure) in try snapshot.create(of: name) }
+    loop.runInBackground(to: worker) { [snapshot] in
+      Result { () throws(HostOperationError) in try snapshot.create(of: name) }
     } completion: { [self] result in
       download.isWorking = false
       switch result {
@@ -62,7 +64,7 @@ final class VolumeDownloadHandler {
         sendAvailableData(id)
       case .failure(let error):
         self.download = nil
-        runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.removeCopies() }
+        runCleanupOnWorker { snapshot throws(HostOperationError) in try snapshot.removeCopies() }
         server.respond(.internalServerError, text: error.message, on: id)
       }
     }
@@ -80,10 +82,10 @@ final class VolumeDownloadHandler {
       return
     }
     download.isWorking = true
-    loop.offload(to: worker) { [snapshot] in
-      Result { () throws(HostFailure) -> Bytes in
+    loop.runInBackground(to: worker) { [snapshot] in
+      Result { () throws(HostOperationError) -> Bytes in
         let part = try snapshot.readNextChunk(stream)
-        if part.isEmpty { try snapshot.finish(stream, wasRead: true) }
+        if part.isEmpty { try snapshot.closeArchiveStream(stream, wasRead: true) }
         return part
       }
     } completion: { [self] result in
@@ -109,16 +111,17 @@ final class VolumeDownloadHandler {
 
   private func abortDownload(_ stream: VolumeSnapshot.ArchiveStream, on id: HTTPStreamID) {
     download = nil
-    runCleanupOnWorker { snapshot throws(HostFailure) in try snapshot.finish(stream, wasRead: false)
+    runCleanupOnWorker { snapshot throws(HostOperationError) in
+      try snapshot.closeArchiveStream(stream, wasRead: false)
     }
     server.reset(id, .internalError)
   }
 
   private func runCleanupOnWorker(
-    _ body: @escaping @Sendable (VolumeSnapshot) throws(HostFailure) -> Void
+    _ body: @escaping @Sendable (VolumeSnapshot) throws(HostOperationError) -> Void
   ) {
     worker.run { [snapshot, logger] in
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         try body(snapshot)
       } catch {
         logger.warn("failed to clean up after a backup of volumes", ["error": error.message])

@@ -24,7 +24,7 @@ final class VolumeUploadHandler {
   private var expiry: LoopTimer?
   private var activeRequests = 0
 
-  private typealias Operation = @Sendable () throws(HostFailure) -> JSONValue
+  private typealias Operation = @Sendable () throws(HostOperationError) -> JSONValue
 
   /// The archives are removed after this time without a request. Pods may take long to stop.
   private static let retention = Duration.seconds(3600)
@@ -35,17 +35,17 @@ final class VolumeUploadHandler {
   }
 
   func handleRequest(_ action: String, volume: String, _ request: HTTPRequest, on id: HTTPStreamID)
-    throws(AgentPortError)
+    throws(AgentHTTPError)
   {
     guard Self.isSafeName(volume), let query = URLQuery(request.query.array[...]),
       let operation = makeOperation(action, volume: volume, query, body: request.body)
-    else { throw AgentPortError(.badRequest, "invalid volume request") }
+    else { throw AgentHTTPError(.badRequest, "invalid volume request") }
     guard let worker = ensureWorker() else {
-      throw AgentPortError(.internalServerError, "cannot start a thread")
+      throw AgentHTTPError(.internalServerError, "cannot start a thread")
     }
     if let timer = expiry.take() { loop.cancel(timer) }
     activeRequests += 1
-    loop.offload(to: worker) {
+    loop.runInBackground(to: worker) {
       Result(catching: operation)
     } completion: { [self] result in
       activeRequests -= 1
@@ -64,20 +64,20 @@ final class VolumeUploadHandler {
   {
     let node = node
     if action == "discard" {
-      return { () throws(HostFailure) in
+      return { () throws(HostOperationError) in
         try LocalVolume(volume, of: node).moveToDeletedVolumes()
         return [:]
       }
     }
     if action == "inspect" {
-      return { () throws(HostFailure) in
+      return { () throws(HostOperationError) in
         try node.existingVolume(volume).map(Self.responseJSON) ?? [:]
       }
     }
     guard let upload = query["id"], Self.isSafeName(upload) else { return nil }
     let archive = "\(node.resolved.uploadsPath)/\(volume).\(upload).tar"
     if action == "upload", let offset = query["offset"].flatMap({ UInt64($0) }) {
-      return { () throws(HostFailure) in
+      return { () throws(HostOperationError) in
         try Self.write(body, to: archive, at: offset)
         return [:]
       }
@@ -87,13 +87,13 @@ final class VolumeUploadHandler {
       let capacity = query["capacity"].flatMap({ Int64($0) }), capacity > 0
     else { return nil }
     let reason = query["unlimitedReason"]
-    return { () throws(HostFailure) in
+    return { () throws(HostOperationError) in
       // If this fails, the file is removed when it expires.
       defer { try? Files.remove(archive) }
       guard (try? Files.status(archive).size) == size else {
-        throw HostFailure("the uploaded archive is incomplete")
+        throw HostOperationError("the uploaded archive is incomplete")
       }
-      try withHostFailure(to: "extract \(archive)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "extract \(archive)") { () throws(Errno) in
         try Files.requireSpace(size, for: archive)
       }
       let data = try node.restoreVolume(
@@ -112,9 +112,9 @@ final class VolumeUploadHandler {
 
   /// A part can be sent again, but must not leave a gap.
   private static func write(_ part: Bytes, to archive: String, at offset: UInt64)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
-    try withHostFailure(to: "write \(archive)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "write \(archive)") { () throws(Errno) in
       try Files.makeDirectories(Files.directory(of: archive))
       let file = try Files.open(archive, [.write, .create])
       do throws(Errno) {

@@ -8,8 +8,9 @@ struct PodUsageScanner: Sendable {
   /// Returns the usage by pod UID. Under disk pressure, first removes the logs of terminated pods.
   func perform(
     _ scan: UsageScanRequest, running: [RunningContainer]
-  ) throws(HostFailure) -> [String: PodResourceUsage] {
-    try withHostFailure(to: "measure pod usage for \(scan.signal.rawValue)") { () throws(Errno) in
+  ) throws(HostOperationError) -> [String: PodResourceUsage] {
+    try mapErrnoToHostFailure(to: "measure pod usage for \(scan.signal.rawValue)") {
+      () throws(Errno) in
       switch scan.signal {
       case .memory:
         let sample = try UsageSample.read(running, podsDirectory: podsDirectory)

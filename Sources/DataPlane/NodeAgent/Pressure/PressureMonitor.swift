@@ -13,7 +13,7 @@ final class PressureMonitor {
   private let logger: Logger
   private let hostResources: HostResourceReader
   private let usageScanner: PodUsageScanner
-  private let shutdownFiles: ShutdownFiles
+  private let shutdownFiles: NodeShutdownFiles
   /// Two threads, so that memory pressure can be handled during a slow disk scan.
   private let workers: WorkerPool
   private let deletedVolumes: DeletedVolumeStore
@@ -36,7 +36,7 @@ final class PressureMonitor {
     hostResources = HostResourceReader(
       nodeDirectory: configuration.directory, imageDirectory: configuration.imageDirectory)
     usageScanner = PodUsageScanner(podsDirectory: configuration.podsDirectory)
-    shutdownFiles = ShutdownFiles(NodeDirectory(configuration.directory))
+    shutdownFiles = NodeShutdownFiles(NodeDirectory(configuration.directory))
     deletedVolumes = DeletedVolumeStore(in: NodeDirectory(configuration.directory).volumesPath)
     retention = configuration.deletedVolumeRetention
     workers = try WorkerPool(threads: 2)
@@ -52,13 +52,15 @@ final class PressureMonitor {
   private func pollHostState() {
     host.enqueue(.resourcesMeasured(hostResources.readAvailableResources()))
     expireDeletedVolumes()
-    do throws(HostFailure) { host.enqueue(.shutdown(try shutdownFiles.activeRequest())) } catch {
+    do throws(HostOperationError) {
+      host.enqueue(.shutdown(try shutdownFiles.activeRequest()))
+    } catch {
       reportError(error)
     }
   }
 
   func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest) {
-    do throws(HostFailure) { try shutdownFiles.saveProgress(progress, of: shutdown) } catch {
+    do throws(HostOperationError) { try shutdownFiles.saveProgress(progress, of: shutdown) } catch {
       reportError(error)
     }
   }
@@ -71,11 +73,11 @@ final class PressureMonitor {
   }
 
   private func removeDeletedVolumes(olderThan age: Duration, then next: @escaping () -> Void) {
-    loop.offload(to: workers) { [deletedVolumes] in
+    loop.runInBackground(to: workers) { [deletedVolumes] in
       Result { () throws(Errno) in try deletedVolumes.removeExpiredVolumes(after: age) }
     } completion: { [self] outcome in
       if case .failure(let error) = outcome {
-        reportError(HostFailure("cannot remove a deleted volume: \(error)"))
+        reportError(HostOperationError("cannot remove a deleted volume: \(error)"))
       }
       next()
     }
@@ -94,8 +96,8 @@ final class PressureMonitor {
 
   private func measurePodUsage(_ scan: UsageScanRequest) {
     let running = host.core.runningContainers
-    loop.offload(to: workers) { [usageScanner] in
-      Result { () throws(HostFailure) in try usageScanner.perform(scan, running: running) }
+    loop.runInBackground(to: workers) { [usageScanner] in
+      Result { () throws(HostOperationError) in try usageScanner.perform(scan, running: running) }
     } completion: { [self] outcome in
       var usage: [String: PodResourceUsage] = [:]
       switch outcome {
@@ -108,7 +110,7 @@ final class PressureMonitor {
   }
 
   /// Logs a persistent failure only once.
-  private func reportError(_ failure: HostFailure) {
+  private func reportError(_ failure: HostOperationError) {
     guard failure.message != lastError else { return }
     lastError = failure.message
     logger.warn(

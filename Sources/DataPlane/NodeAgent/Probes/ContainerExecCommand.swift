@@ -10,7 +10,7 @@ import NodeAgentCore
 /// restarting.
 final class ContainerExecCommand: TCPConnectionDelegate {
   private let arguments: [String]
-  private let call: ContainerCall
+  private let call: ProbeOrHookCall
   private let directory: PodDirectory
   private let loop: EventLoop
   private var result: CommandOutputCollector
@@ -18,11 +18,11 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   private var connection: TCPConnection?
   private var usesRunner = true
   private var timer: LoopTimer?
-  private var completion: ((ContainerCallResult) -> Void)?
+  private var completion: ((ProbeOrHookResult) -> Void)?
 
   private static let retryDelay = Duration.milliseconds(100)
 
-  init(_ arguments: [String], _ call: ContainerCall, directory: PodDirectory, loop: EventLoop) {
+  init(_ arguments: [String], _ call: ProbeOrHookCall, directory: PodDirectory, loop: EventLoop) {
     self.arguments = arguments
     self.call = call
     self.directory = directory
@@ -31,12 +31,12 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   }
 
   /// `completion` is called once, asynchronously.
-  func start(runner: ProbeRunnerClient, completion: @escaping (ContainerCallResult) -> Void) {
+  func start(runner: ProbeRunnerClient, completion: @escaping (ProbeOrHookResult) -> Void) {
     self.completion = completion
     timer = loop.schedule(after: call.timeout) { [self] in
       timer = nil
       connection?.send(SupervisorFrame.kill.encoded)
-      finish(result.timeoutResult(after: call.timeout))
+      completeWithResult(result.timeoutResult(after: call.timeout))
     }
     // Hooks run through the supervisor, because the probe runner exits with the agent, and that
     // must not kill a hook or its background processes.
@@ -61,8 +61,8 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     guard completion != nil else { return }
     _ = loop.schedule(after: usesRunner ? .zero : Self.retryDelay) { [self] in
       // The supervisor identifies a container by name, which may already refer to the next attempt.
-      guard ProcessActivity(of: call.process, boot: call.process.boot) != .exited else {
-        return finish(.failed("container is not running"))
+      guard ProcessRunState(of: call.process, boot: call.process.boot) != .exited else {
+        return completeWithResult(.failed("container is not running"))
       }
       sendRequest(for: call.spec.name, directory.connectToStreamsSocket)
     }
@@ -70,7 +70,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   }
 
   /// The probe runner's child reports a failed exec through its output and exit code 126.
-  private func callResult(exitCode: Int32) -> ContainerCallResult {
+  private func callResult(exitCode: Int32) -> ProbeOrHookResult {
     let outcome = result.exitResult(code: exitCode)
     guard usesRunner, exitCode == 126, case .failed(let text) = outcome,
       let program = arguments.first, text.hasPrefix("cannot execute \(program): ")
@@ -78,7 +78,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     return .errored(text)
   }
 
-  private func finish(_ outcome: ContainerCallResult) {
+  private func completeWithResult(_ outcome: ProbeOrHookResult) {
     guard let completion = completion.take() else { return }
     if let timer { loop.cancel(timer) }
     connection?.abort()
@@ -92,13 +92,14 @@ final class ContainerExecCommand: TCPConnectionDelegate {
       for frame in try frames.readFrames(bytes) {
         switch frame {
         case .output(let bytes), .errors(let bytes): result.append(bytes)
-        case .exited(let code): finish(callResult(exitCode: code))
-        case .failed(let message): usesRunner ? connection.abort() : finish(.errored(message))
+        case .exited(let code): completeWithResult(callResult(exitCode: code))
+        case .failed(let message):
+          usesRunner ? connection.abort() : completeWithResult(.errored(message))
         case .open, .input, .inputEnd, .resize, .kill: break
         }
       }
     } catch {
-      finish(.failed("cannot read the result of the command: \(error)"))
+      completeWithResult(.failed("cannot read the result of the command: \(error)"))
     }
   }
 

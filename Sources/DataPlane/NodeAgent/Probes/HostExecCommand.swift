@@ -11,12 +11,12 @@ final class HostExecCommand {
   private var result: CommandOutputCollector
   private var timer: LoopTimer?
   private let loop: EventLoop
-  private var completion: ((ContainerCallResult) -> Void)?
+  private var completion: ((ProbeOrHookResult) -> Void)?
 
   /// `completion` is called once, asynchronously.
   init(
-    _ arguments: [String], _ call: ContainerCall, groupFiles: [String], loop: EventLoop,
-    completion: @escaping (ContainerCallResult) -> Void
+    _ arguments: [String], _ call: ProbeOrHookCall, groupFiles: [String], loop: EventLoop,
+    completion: @escaping (ProbeOrHookResult) -> Void
   ) throws(Errno) {
     self.loop = loop
     self.completion = completion
@@ -39,16 +39,16 @@ final class HostExecCommand {
     output?.drainAndDiscardRest()
     output = nil
     if let timer { loop.cancel(timer) }
-    finish(result.exitResult(code: exit.shellCode))
+    completeWithResult(result.exitResult(code: exit.shellCode))
   }
 
   private func timedOut(after timeout: Duration) {
     timer = nil
     process.killWithGroup()
-    finish(result.timeoutResult(after: timeout))
+    completeWithResult(result.timeoutResult(after: timeout))
   }
 
-  private func finish(_ outcome: ContainerCallResult) {
+  private func completeWithResult(_ outcome: ProbeOrHookResult) {
     let completion = completion.take()
     completion?(outcome)
   }

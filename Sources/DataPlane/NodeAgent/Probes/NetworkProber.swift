@@ -12,12 +12,12 @@ import Transport
 /// asynchronously. Use it only on the loop's thread.
 final class NetworkProber {
   private let loop: EventLoop
-  private let completeCall: (ContainerCall, ContainerCallResult) -> Void
+  private let completeCall: (ProbeOrHookCall, ProbeOrHookResult) -> Void
   private var clients: (plain: HTTPClient, secure: HTTPClient, workers: WorkerPool)?
 
   private static let redirectsMax = 10
 
-  init(loop: EventLoop, completeCall: @escaping (ContainerCall, ContainerCallResult) -> Void) {
+  init(loop: EventLoop, completeCall: @escaping (ProbeOrHookCall, ProbeOrHookResult) -> Void) {
     self.loop = loop
     self.completeCall = completeCall
   }
@@ -46,7 +46,7 @@ final class NetworkProber {
     return (isSecure ? created.secure : created.plain, workers)
   }
 
-  func runHTTPProbe(_ get: ContainerAction.HTTPGet, for call: ContainerCall) {
+  func runHTTPProbe(_ get: ContainerAction.HTTPGet, for call: ProbeOrHookCall) {
     let host = get.host.isEmpty ? call.address : get.host
     let name = host.contains(":") ? "[\(host)]" : host
     let text = "\(get.isSecure ? "https" : "http")://\(name):\(get.port)\(get.path)"
@@ -58,7 +58,7 @@ final class NetworkProber {
   }
 
   private func sendProbeRequest(
-    _ url: URL, _ get: ContainerAction.HTTPGet, for call: ContainerCall, redirects: Int,
+    _ url: URL, _ get: ContainerAction.HTTPGet, for call: ProbeOrHookCall, redirects: Int,
     since start: Instant
   ) {
     var fields = HeaderFields()
@@ -120,7 +120,7 @@ final class NetworkProber {
 
   // MARK: - Connections
 
-  func runTCPProbe(_ host: String, _ port: Int, for call: ContainerCall) {
+  func runTCPProbe(_ host: String, _ port: Int, for call: ProbeOrHookCall) {
     let host = host.isEmpty ? call.address : host
     let number = UInt16(port)
     if let address = SocketHost(host) {
@@ -133,7 +133,7 @@ final class NetworkProber {
       }
     }
     // The system resolver may block.
-    loop.offload(to: workers) {
+    loop.runInBackground(to: workers) {
       Result { () throws(ResolveError) in try HostNameResolver.resolve(host, port: number) }
     } completion: { [self] outcome in
       switch outcome {
@@ -147,7 +147,7 @@ final class NetworkProber {
     }
   }
 
-  private func connect(to address: SocketAddress, for call: ContainerCall) {
+  private func connect(to address: SocketAddress, for call: ProbeOrHookCall) {
     let attempt = ConnectionAttempt { [self] reason in
       completeCall(call, reason.map { .failed($0.probeFailureMessage(address)) } ?? .succeeded)
     }
@@ -161,7 +161,7 @@ final class NetworkProber {
 
   /// Calls grpc.health.v1.Health/Check. Field 1 of the request is the service name, and field 1 of
   /// the response is its status.
-  func runGRPCHealthCheck(_ port: Int, _ service: String, for call: ContainerCall) {
+  func runGRPCHealthCheck(_ port: Int, _ service: String, for call: ProbeOrHookCall) {
     var request = ByteBuffer()
     request.write(string: service, field: 1)
     let endpoint = Endpoint(host: call.address, port: UInt16(port))
@@ -205,15 +205,17 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
   }
 
   func connected(_ connection: TCPConnection) {
-    finish(nil)
+    completeAttempt(nil)
     connection.close()
   }
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {}
   func peerClosed(_ connection: TCPConnection) {}
-  func closed(_ connection: TCPConnection, because reason: TCPCloseReason) { finish(reason) }
+  func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
+    completeAttempt(reason)
+  }
 
-  private func finish(_ reason: TCPCloseReason?) {
+  private func completeAttempt(_ reason: TCPCloseReason?) {
     let completion = completion.take()
     completion?(reason)
   }

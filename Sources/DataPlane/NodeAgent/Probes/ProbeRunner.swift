@@ -59,13 +59,13 @@ public final class ProbeRunner: EventSource {
   }
 
   fileprivate func startCommand(_ request: StreamRequest, for session: ProbeSession)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     guard let target = ProbeTarget(request.container), !request.command.isEmpty else {
-      throw HostFailure("the request must specify a container and a command")
+      throw HostOperationError("the request must specify a container and a command")
     }
-    let entry = try makeContainerEntry(for: request.command, in: target)
-    try withHostFailure(to: "enter the container") { () throws(Errno) in
+    let entry = try makeExecSpecification(for: request.command, in: target)
+    try mapErrnoToHostFailure(to: "enter the container") { () throws(Errno) in
       let mainProcess = try ProcessDescriptor(pid: target.process.pid)
       // The PID may have been reused, so check the identity after opening the handle.
       guard try target.process.isAlive(boot: boot) else { throw .noProcess }
@@ -73,9 +73,9 @@ public final class ProbeRunner: EventSource {
     }
   }
 
-  private func makeContainerEntry(
+  private func makeExecSpecification(
     for command: [String], in target: ProbeTarget
-  ) throws(HostFailure) -> ContainerExecSpecification {
+  ) throws(HostOperationError) -> ContainerExecSpecification {
     let directory = PodDirectory("\(podsDirectory)/\(target.uid)")
     let bundle = ContainerBundle(directory, container: target.container)
     let process = try bundle.readProcessSettings()
@@ -83,15 +83,18 @@ public final class ProbeRunner: EventSource {
     entry.cgroupFiles = cgroupFilePaths(of: target, in: directory)
     guard process.allowsDirectEntry, !entry.cgroupFiles.isEmpty,
       ContainerAttemptDirectory(pod: directory, container: target.container).allowsDirectEntry
-    else { throw HostFailure("commands in this container must be run through its OCI runtime") }
+    else {
+      throw HostOperationError("commands in this container must be run through its OCI runtime")
+    }
     if process.appArmorProfile != appArmorProfile {
-      try withHostFailure(to: "select the AppArmor profile") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "select the AppArmor profile") { () throws(Errno) in
         try AppArmorProfile.selectForExec(process.appArmorProfile)
       }
       appArmorProfile = process.appArmorProfile
     }
     if process.hasSeccompFilter {
-      entry.seccompFilter = try withHostFailure(to: "read the seccomp filter") { () throws(Errno) in
+      entry.seccompFilter = try mapErrnoToHostFailure(to: "read the seccomp filter") {
+        () throws(Errno) in
         try Files.read(bundle.seccompFilterPath)
       }
     }
@@ -152,7 +155,7 @@ private final class ProbeSession: TCPConnectionDelegate {
       self.connection = connection
       try runner.startCommand(request, for: self)
     } catch {
-      let message = (error as? HostFailure)?.message ?? "invalid request"
+      let message = (error as? HostOperationError)?.message ?? "invalid request"
       connection.write(SupervisorFrame.failed(message).encoded)
     }
   }
@@ -192,7 +195,7 @@ struct ProbeTarget {
   let container: String
   let process: ProcessIdentity
 
-  init(_ call: ContainerCall) {
+  init(_ call: ProbeOrHookCall) {
     (uid, container, process) = (call.uid, call.spec.name, call.process)
   }
 

@@ -14,10 +14,11 @@ struct HostIDRangeAllocation {
   var ranges: Range<UInt16> = 0x7000..<0x7FFE
 
   /// Claims a free range, or returns the one that the pod already has.
-  func ensureRange() throws(HostFailure) -> Range<UInt32> {
-    let range = try withHostFailure(to: "allocate user IDs in \(claimsDirectory)", claimAnyRange)
+  func ensureRange() throws(HostOperationError) -> Range<UInt32> {
+    let range = try mapErrnoToHostFailure(
+      to: "allocate user IDs in \(claimsDirectory)", claimAnyRange)
     guard let range else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot create a user namespace for the pod (hostUsers: false): all \(ranges.count) "
           + "user ID ranges are in use on this node; delete another pod that sets hostUsers: false")
     }

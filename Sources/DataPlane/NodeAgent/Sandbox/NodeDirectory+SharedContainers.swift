@@ -1,8 +1,8 @@
 import NodeAgentCore
 
 extension NodeDirectory {
-  /// Finds a running container by its `ContainerOptions.sharedName`.
-  func sharedContainer(named name: String, boot: String) throws(HostFailure)
+  /// Finds a running container by its `ContainerAnnotationOptions.sharedName`.
+  func sharedContainer(named name: String, boot: String) throws(HostOperationError)
     -> (sandbox: Sandbox, pid: Int32)
   {
     for pod in try listPodDirectories().sorted(by: { $0.uid < $1.uid }) {
@@ -12,11 +12,12 @@ extension NodeDirectory {
       for container in desiredState.containers
       where container.spec.oci?.options.sharedName == name && container.stop == nil {
         guard let process = try? pod.readObservedState()?[container.spec.name]?.running?.process,
-          ProcessActivity(of: process, boot: boot) != .exited
+          ProcessRunState(of: process, boot: boot) != .exited
         else { continue }
         return (sandbox, process.pid)
       }
     }
-    throw HostFailure("cannot join the namespaces of \(name): it is not running on this node")
+    throw HostOperationError(
+      "cannot join the namespaces of \(name): it is not running on this node")
   }
 }

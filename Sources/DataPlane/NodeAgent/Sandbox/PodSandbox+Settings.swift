@@ -13,11 +13,11 @@ extension PodSandbox {
 
   /// Writes the sysctls, resolv.conf and hosts once for each sandbox. Later calls do nothing, which
   /// preserves the pod's own changes.
-  func writeSysctlsAndNameFiles(
+  func writeSysctlsAndDNSFiles(
     _ sandbox: Sandbox, _ spec: SandboxSpec, addresses: [String], settings: NetworkSettings
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     guard !isCompleted else { return }
-    for sysctl in spec.effectiveSysctls { try Self.apply(sysctl, in: sandbox) }
+    for sysctl in spec.effectiveSysctls { try Self.writeSysctl(sysctl, in: sandbox) }
     let resolver = spec.resolverConfiguration(
       host: try Self.readHostResolverConfiguration(spec, settings), settings: settings)
     let hosts =
@@ -29,18 +29,19 @@ extension PodSandbox {
     }
   }
 
-  private static func apply(_ sysctl: Sysctl, in sandbox: Sandbox) throws(HostFailure) {
+  private static func writeSysctl(_ sysctl: Sysctl, in sandbox: Sandbox) throws(HostOperationError)
+  {
     let kind: Namespaces.Kind = sysctl.namespace == .ipc ? .ipc : .network
     guard sysctl.namespace != nil, let namespacePath = kind == .ipc ? sandbox.ipc : sandbox.network
     else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
-    try withHostFailure(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") {
+    try mapErrnoToHostFailure(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") {
       () throws(Errno) in
       try Namespaces.withNamespace(kind, at: namespacePath) { () throws(Errno) in
         // The kernel accepts only part of a value that has too many fields.
-        let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
+        let value = Bytes(sysctl.valueWithHostGroupIDs(users: sandbox.users) + "\n")
         guard try Files.open(sysctl.path, .write).writeSome(value) == value.count else {
           throw .invalid
         }
@@ -50,9 +51,9 @@ extension PodSandbox {
 
   private static func readHostResolverConfiguration(
     _ spec: SandboxSpec, _ settings: NetworkSettings
-  ) throws(HostFailure) -> ResolverConfiguration {
+  ) throws(HostOperationError) -> ResolverConfiguration {
     if let file = settings.resolverFile {
-      return try withHostFailure(to: "read \(file) (the node agent's --resolv-conf)") {
+      return try mapErrnoToHostFailure(to: "read \(file) (the node agent's --resolv-conf)") {
         () throws(Errno) in
         ResolverConfiguration(parsing: file.isEmpty ? "" : try Files.read(file).text)
       }

@@ -37,11 +37,11 @@ struct PodSandbox: Sendable {
   }
 
   /// Returns the existing sandbox, or creates one with a new ID.
-  func ensure(_ spec: SandboxSpec) throws(HostFailure) -> Sandbox {
+  func ensureSandbox(_ spec: SandboxSpec) throws(HostOperationError) -> Sandbox {
     try HostFiles.makeDirectories(path)
     var sandbox = makeSandboxLayout(
       spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
-    return try withHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
+    return try mapErrnoToHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
       // The ID includes the boot ID, because a pod that shares all namespaces with the host has no
       // mount whose absence would reveal a reboot.
       let boot = try Machine.bootID().filter(\.isHexDigit)
@@ -65,9 +65,9 @@ struct PodSandbox: Sendable {
   }
 
   /// Releases the namespaces, as a reboot would. `host-ids` is kept, as those IDs own the files.
-  func releaseNamespaces() throws(HostFailure) {
+  func releaseNamespaces() throws(HostOperationError) {
     guard Files.exists(path) else { return }
-    try withHostFailure(to: "release the namespaces in \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "release the namespaces in \(path)") { () throws(Errno) in
       try Files.removeTree(idPath)
       let names = try Files.list(path)
       try PrivateSubnets.disconnectPod(namespacePath(.network), sandboxFiles: names)
@@ -76,14 +76,14 @@ struct PodSandbox: Sendable {
     }
   }
 
-  func remove() throws(HostFailure) {
+  func remove() throws(HostOperationError) {
     try releaseNamespaces()
     try HostFiles.unmountAndRemoveTree(path)
   }
 
   /// Returns the network namespace of the sandbox `id`, or nil if that sandbox no longer exists.
-  func networkNamespacePath(ofSandbox id: String) throws(HostFailure) -> String? {
-    let currentID = try withHostFailure(to: "read \(idPath)", readSandboxID)
+  func networkNamespacePath(ofSandbox id: String) throws(HostOperationError) -> String? {
+    let currentID = try mapErrnoToHostFailure(to: "read \(idPath)", readSandboxID)
     return currentID == id && Mounts.isMountPoint(namespacePath(.network))
       ? namespacePath(.network) : nil
   }

@@ -13,7 +13,7 @@ final class StreamSessionRunner {
   private let logger: Logger
   private let onEnd: () -> Void
   private var client: Channel?
-  private var links: [PodConnectionID: SessionPodConnection] = [:]
+  private var links: [PodConnectionID: StreamSessionPodConnection] = [:]
   private var lastActivity: Instant
   private var idleCheck: RepeatingTimer?
 
@@ -61,7 +61,7 @@ final class StreamSessionRunner {
     case .send(let bytes): client?.send(bytes)
     case .link(let id, let command):
       if case .connect = command {
-        links[id] = SessionPodConnection(id, connector: connector, session: self)
+        links[id] = StreamSessionPodConnection(id, connector: connector, session: self)
         links[id]?.isPaused = client?.isCongested == true
       }
       let link = command == .disconnect ? links.removeValue(forKey: id) : links[id]

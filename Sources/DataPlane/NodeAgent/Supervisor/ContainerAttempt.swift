@@ -32,7 +32,7 @@ final class ContainerAttempt {
   init(
     _ spec: ContainerSpec, number: Int, qosClass: PodResources.QoSClass,
     _ context: SupervisorContext, report: @escaping (PodSupervisorCore.Event) -> Void
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     self.spec = spec
     self.number = number
     self.context = context
@@ -43,7 +43,7 @@ final class ContainerAttempt {
     } else {
       driver = try HostProcessDriver(spec, in: context.directory, oomScore: qosClass.oomScore())
     }
-    streams = try withHostFailure(to: "open the container's log") { () throws(Errno) in
+    streams = try mapErrnoToHostFailure(to: "open the container's log") { () throws(Errno) in
       try ContainerStreams(spec, attempt: number, context)
     }
   }
@@ -51,20 +51,22 @@ final class ContainerAttempt {
   // MARK: - Starting
 
   /// Reports `spawned` or `startFailed`, unless it throws.
-  func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
+  func spawn(in pod: PodStateSnapshot) throws(HostOperationError) {
     // The directory still exists only if the previous cleanup failed.
     if directory.exists {
       try ContainerCleanup.removeAttempt(directory, process: nil, boot: context.boot)
     }
-    let stdio = try withHostFailure(to: "create the container's standard streams") {
+    let stdio = try mapErrnoToHostFailure(to: "create the container's standard streams") {
       () throws(Errno) in
       try Files.makeDirectories(directory.path)
       return try streams.makeStandardIO()
     }
     try driver.createMainProcess(stdio, in: pod) { [self] outcome in
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         let launch = try outcome.get()
-        try withHostFailure(to: "monitor the container") { () throws(Errno) in try watch(launch) }
+        try mapErrnoToHostFailure(to: "monitor the container") { () throws(Errno) in
+          try watch(launch)
+        }
       } catch {
         report(.startFailed(name: spec.name, attempt: number, message: error.message))
       }
@@ -110,11 +112,11 @@ final class ContainerAttempt {
     context.tryOrLog("link the log of container \(spec.name) in \(PodLogFiles.linksDirectory)") {
       try streams.log.createContainerLogLink(containerID: runtimeID.isEmpty ? processID : runtimeID)
     }
-    let fail = { [report, name = spec.name, number] (failure: HostFailure) in
+    let fail = { [report, name = spec.name, number] (failure: HostOperationError) in
       report(.startFailed(name: name, attempt: number, message: failure.message))
     }
-    do throws(HostFailure) {
-      let hasExecuted = try withHostFailure(to: "inspect the container") { () throws(Errno) in
+    do throws(HostOperationError) {
+      let hasExecuted = try mapErrnoToHostFailure(to: "inspect the container") { () throws(Errno) in
         try process?.hasCalledExec() ?? true
       }
       try driver.unpause(runtimeID: runtimeID, hasExecuted: hasExecuted, onFailure: fail)
@@ -138,23 +140,25 @@ final class ContainerAttempt {
 
   var isRunning: Bool { process != nil }
 
-  func serve(_ request: StreamRequest, _ session: ClientSession) throws(HostFailure) {
+  func serveExecOrAttach(_ request: StreamRequest, _ session: ExecAttachSession)
+    throws(HostOperationError)
+  {
     if request.command.isEmpty {
       session.target = streams
       streams.attach(session)
       if let id = deferredRuntimeID.take() { unpause(runtimeID: id) }
       return session.startStreaming()
     }
-    let exec = ContainerControl.ExecOptions(request.command)
-    try spec.authorize(exec)
+    let exec = DockerCompatibility.ExecOptions(request.command)
+    try spec.authorizeExec(exec)
     if let name = exec.signal {
       guard let signal = Signal(stopSignal: name) else {
-        throw HostFailure("unknown signal \(name)")
+        throw HostOperationError("unknown signal \(name)")
       }
-      try withHostFailure(to: "send \(name)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "send \(name)") { () throws(Errno) in
         try process?.signal(signal, boot: context.boot)
       }
-      return session.finish(.exited(code: 0))
+      return session.sendFinalFrame(.exited(code: 0))
     }
     let command = ExecProcess(for: session, context)
     session.target = command

@@ -6,8 +6,9 @@ public import NodeAgentCore
 /// state. It blocks, needs only the pod's directory, and is idempotent.
 public enum ContainerCleanup {
   /// Cleans up all containers of a pod. No supervisor may hold the pod's lock.
-  public static func removeAllContainers(_ pod: PodDirectory) throws(HostFailure) {
-    let (boot, directories) = try withHostFailure(to: "inspect \(pod.path)") { () throws(Errno) in
+  public static func removeAllContainers(_ pod: PodDirectory) throws(HostOperationError) {
+    let (boot, directories) = try mapErrnoToHostFailure(to: "inspect \(pod.path)") {
+      () throws(Errno) in
       (try HostIdentity.bootID(), try ContainerAttemptDirectory.listDirectories(in: pod))
     }
     let processes = recordedProcesses(of: pod)
@@ -15,7 +16,7 @@ public enum ContainerCleanup {
       try removeAttempt(
         ContainerAttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
     }
-    try withHostFailure(to: "stop the pod's pause process") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "stop the pod's pause process") { () throws(Errno) in
       try pod.pause.terminate(boot: boot)
     }
     try ContainerCgroups(pod).removeAll()
@@ -24,13 +25,13 @@ public enum ContainerCleanup {
   /// `process` is the attempt's main process, if known.
   static func removeAttempt(
     _ directory: ContainerAttemptDirectory, process: ProcessIdentity?, boot: String
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     if Files.exists(directory.runcRoot) {
       try RuncDriver.cleanUp(in: directory)
     } else {
       try HostProcessDriver.cleanUp(in: directory, process: process, boot: boot)
     }
-    try withHostFailure(to: "remove \(directory.path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove \(directory.path)") { () throws(Errno) in
       try directory.stdinHolder.terminate(boot: boot)
       // A killed runc may have left its own executable mounted there.
       try Mounts.removeTree(directory.path)

@@ -23,7 +23,7 @@ struct PauseProcess {
   }
 
   /// Returns a copy of the descriptor that the process keeps open, or nil if it has exited.
-  func heldDescriptor(boot: String) throws(Errno) -> SharedDescriptor? {
+  func copyInheritedDescriptor(boot: String) throws(Errno) -> SharedDescriptor? {
     guard let recorded = ProcessIdentity.readPIDFile(file), try recorded.isAlive(boot: boot),
       let handle = try recorded.openProcessDescriptor(boot: boot)
     else { return nil }

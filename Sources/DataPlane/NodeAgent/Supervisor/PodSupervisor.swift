@@ -147,12 +147,12 @@ public final class PodSupervisor {
       guard let running = host.core.observedState[spec.name]?.running,
         running.process.boot == context.boot
       else { continue }
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         let attempt = try ContainerAttempt(
           spec, number: running.attempt, qosClass: desiredState?.oomQoSClass ?? .bestEffort,
           context, report: host.enqueue)
         attempts[spec.name] = attempt
-        recovered[spec.name] = try withHostFailure(to: "recover the running container") {
+        recovered[spec.name] = try mapErrnoToHostFailure(to: "recover the running container") {
           () throws(Errno) in
           try attempt.adopt(running.process)
         }
@@ -209,7 +209,7 @@ public final class PodSupervisor {
       preconditionFailure("a spawn follows orders")
     }
     let pod = PodStateSnapshot(desiredState: desiredState, observedState: host.core.observedState)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       let attempt = try ContainerAttempt(
         spec, number: number, qosClass: desiredState.oomQoSClass, context, report: host.enqueue)
       context.tryOrLog("remove old logs") {
@@ -233,7 +233,7 @@ public final class PodSupervisor {
   }
 
   private func resizeCgroups(_ pod: PodResources, _ containers: [String: ContainerResources]) {
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try ContainerCgroups(context.directory).resize(pod: pod, containers: containers)
       host.enqueue(.resized(failure: nil))
     } catch {

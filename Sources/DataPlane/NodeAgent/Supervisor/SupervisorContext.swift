@@ -15,7 +15,8 @@ struct SupervisorContext {
     do {
       try operation()
     } catch {
-      logger.error("failed to \(action)", ["error": (error as? HostFailure)?.message ?? "\(error)"])
+      logger.error(
+        "failed to \(action)", ["error": (error as? HostOperationError)?.message ?? "\(error)"])
     }
   }
 }

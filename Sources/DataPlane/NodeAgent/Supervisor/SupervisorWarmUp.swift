@@ -7,12 +7,12 @@ import NodeAgentCore
 /// Runs the logic of a container start without side effects, to warm up the process.
 ///
 /// Swift instantiates the metadata of a generic type on first use. After this dry run in the
-/// `SupervisorTemplateProcess`, forked supervisors already have that metadata, in shared memory.
+/// `SupervisorForkServer`, forked supervisors already have that metadata, in shared memory.
 enum SupervisorWarmUp {
   static func run() throws {
     var spec = ContainerSpec(
       name: "main", arguments: ["true"], environment: [EnvironmentVariable("NAME", "value")])
-    spec.oci = OCIContainer(imageName: "image", image: LocalImage(id: "id"))
+    spec.oci = OCIContainer(imageName: "image", image: UnpackedImage(id: "id"))
     var sandbox = Sandbox(id: "id")
     sandbox.mounts = [BindMount(source: "/source", target: "/target")]
     var desiredState = DesiredPodState(

@@ -30,7 +30,7 @@ struct TerminationMessage {
     guard written.isEmpty, hasFailed, oci.fallsBackToLogs else { return written.text }
     let path = directory.pod.logPath(container: directory.container, attempt: attempt)
     var text = ByteBuffer()
-    try LogFileReader(path: path, tailLines: Self.logLinesMax).decodeRest(into: &text)
+    try LogFileReader(path: path, tailLines: Self.logLinesMax).decodeRemainingLines(into: &text)
     return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)
   }
 }

@@ -47,7 +47,7 @@ final class UsageSampler {
     guard meter.needsSample(at: Machine.now()) else { return completion() }
     waiting.append(completion)
     guard waiting.count == 1 else { return }
-    loop.offload(to: worker) { [containers = containers(), podsDirectory] in
+    loop.runInBackground(to: worker) { [containers = containers(), podsDirectory] in
       Result { () throws(Errno) in try UsageSample.read(containers, podsDirectory: podsDirectory) }
     } completion: { [self] result in
       switch result {

@@ -12,21 +12,23 @@ struct HostPathVolume {
 
   /// Validates the path, and changes its group to `group` if the volume requests that. The link is
   /// created last, so this runs once for each pod, and again only if the path was deleted.
-  func ensure(linkedAt link: String, group: UInt32?) throws(HostFailure) {
+  func ensureVolume(linkedAt link: String, group: UInt32?) throws(HostOperationError) {
     if Files.exists(link) { return }
-    let found = try withHostFailure(to: "create \(host.path)") { () throws(Errno) -> FileStatus? in
+    let found = try mapErrnoToHostFailure(to: "create \(host.path)") {
+      () throws(Errno) -> FileStatus? in
       if !Files.exists(host.path) { try createPathIfNeeded() }
       return Files.exists(host.path) ? try Files.status(host.path) : nil
     }
     if let expected, found?.kind != expected.kind {
-      throw HostFailure("hostPath type check failed: \(host.path) is not a \(expected.name)")
+      throw HostOperationError("hostPath type check failed: \(host.path) is not a \(expected.name)")
     }
     if let group, let found {
-      try withHostFailure(to: "change the group of \(host.path) to \(group)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "change the group of \(host.path) to \(group)") {
+        () throws(Errno) in
         try applyGroupOwnership(found, with: group)
       }
     }
-    try withHostFailure(to: "create \(link)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "create \(link)") { () throws(Errno) in
       try Files.removeTree(link)
       try Files.makeSymbolicLink(link, to: host.path)
     }
@@ -58,7 +60,7 @@ struct HostPathVolume {
 
   private func applyGroupOwnership(_ root: FileStatus, with group: UInt32) throws(Errno) {
     guard let policy = host.groupChange else { return }
-    let directoryBits = 0o770 | VolumeOwners.setGroupIDBit
+    let directoryBits = 0o770 | VolumeOwnership.setGroupIDBit
     func missingPermissionBits(_ status: FileStatus) -> UInt32 {
       (status.kind == .directory ? directoryBits : 0o660) & ~status.mode
     }

@@ -19,7 +19,7 @@ struct LocalFileSystem {
     guard isDevice || !settings.options.isEmpty else { return nil }
   }
 
-  func mount(at target: String) throws(HostFailure) {
+  func mount(at target: String) throws(HostOperationError) {
     if Mounts.isMountPoint(target) { return }
     try HostFiles.makeDirectories(target, mode: 0o711)
     var arguments = ["--source", source, "--target", target]
@@ -27,24 +27,24 @@ struct LocalFileSystem {
       (isDevice ? [] : ["bind"]) + settings.options + (settings.isReadOnly ? ["ro"] : [])
     if !options.isEmpty { arguments += ["-o", options.joined(separator: ",")] }
     // Two pods must not format the device at the same time.
-    let lock = try withHostFailure(to: "lock \(source)") { () throws(Errno) in
+    let lock = try mapErrnoToHostFailure(to: "lock \(source)") { () throws(Errno) in
       let file = try Files.open(source, .read)
       if isDevice { try file.lock() }
       return file
     }
     defer { extendLifetime(lock) }
     if isDevice { arguments += ["-t", try prepareDevice()] }
-    do throws(HostFailure) {
-      try VolumeProgram("mount").run(arguments, timeout: Self.timeout)
+    do throws(HostOperationError) {
+      try VolumeHostProgram("mount").run(arguments, timeout: Self.timeout)
     } catch  where !settings.options.isEmpty {
-      throw HostFailure(
+      throw HostOperationError(
         "\(error.message) (mountOptions: \(settings.options.joined(separator: ",")))")
     }
   }
 
   /// Formats an empty device, or checks its file system. Returns the file system's type.
-  private func prepareDevice() throws(HostFailure) -> String {
-    let probe = try VolumeProgram("blkid").runAllowingFailure(
+  private func prepareDevice() throws(HostOperationError) -> String {
+    let probe = try VolumeHostProgram("blkid").runAllowingFailure(
       ["-p", "-o", "export", source], timeout: Self.timeout)
     // blkid also exits with 2 if it cannot read the device, but then it prints an error.
     if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty {
@@ -53,30 +53,34 @@ struct LocalFileSystem {
     let lines = probe.output.text.split(byte: "\n").map(String.init)
     guard probe.hasSucceeded, let type = lines.lazy.compactMap({ $0.removingPrefix("TYPE=") }).first
     else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(source) has no file system, but is not empty; to discard its contents, run "
           + "'wipefs --all \(source)' on the node")
     }
     guard settings.type.isEmpty || settings.type == type else {
-      throw HostFailure("\(source) contains \(type), but the volume's fsType is \(settings.type)")
+      throw HostOperationError(
+        "\(source) contains \(type), but the volume's fsType is \(settings.type)")
     }
     // With -M, fsck skips a device that another pod has mounted. Exit code 4 means errors remain.
     if !settings.isReadOnly,
-      try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit
+      try VolumeHostProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout)
+        .exit
         .shellCode & 4 != 0
     {
-      throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")
+      throw HostOperationError(
+        "the file system needs manual repair: on the node, run 'fsck \(source)'")
     }
     return type
   }
 
-  private func formatDevice() throws(HostFailure) -> String {
+  private func formatDevice() throws(HostOperationError) -> String {
     guard !settings.isReadOnly else {
-      throw HostFailure("\(source) has no file system, and a read-only volume is not formatted")
+      throw HostOperationError(
+        "\(source) has no file system, and a read-only volume is not formatted")
     }
     let type = settings.type.isEmpty ? "ext4" : settings.type
     let options = type.hasPrefix("ext") ? ["-m", "0"] : []
-    try VolumeProgram("mkfs." + type).run(options + [source], timeout: Self.timeout)
+    try VolumeHostProgram("mkfs." + type).run(options + [source], timeout: Self.timeout)
     return type
   }
 }

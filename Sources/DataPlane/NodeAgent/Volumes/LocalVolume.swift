@@ -39,8 +39,10 @@ struct LocalVolume {
   private var staging: LocalVolume { LocalVolume("." + name, of: node) }
 
   /// Without `retainsDeleted`, every deletion removes the data immediately.
-  func execute(_ operation: DesiredVolumeState, retainsDeleted: Bool = true) -> VolumeOutcome {
-    do throws(HostFailure) {
+  func execute(_ operation: DesiredVolumeState, retainsDeleted: Bool = true)
+    -> VolumeOperationResult
+  {
+    do throws(HostOperationError) {
       switch operation {
       case .create(let bytes):
         let reason =
@@ -69,13 +71,13 @@ struct LocalVolume {
 
   /// Mounts the volume and keeps it mounted while `link` adds a pod as a user. It needs nothing
   /// from the store, so pods find their data after a reboot even if the store is unavailable.
-  func withMounted(_ link: () throws(HostFailure) -> Void) throws(HostFailure) {
+  func withMounted(_ link: () throws(HostOperationError) -> Void) throws(HostOperationError) {
     let lock = try lock()
     defer { extendLifetime(lock) }
     if !isPlainDirectory {
       let wasMounted = image.isMounted
       try mount()
-      do throws(HostFailure) { _ = try growFileSystem(wasMounted: wasMounted) } catch {
+      do throws(HostOperationError) { _ = try growFileSystem(wasMounted: wasMounted) } catch {
         // The pod can use the volume at its old size. The next expansion attempt reports the error.
         try mount()
       }
@@ -85,12 +87,12 @@ struct LocalVolume {
   }
 
   /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
-  func unlimitedSizeReason() throws(HostFailure) -> String? {
+  func unlimitedSizeReason() throws(HostOperationError) -> String? {
     isPlainDirectory ? try HostFiles.read(reasonFile).text : nil
   }
 
   /// Releases the mount and the loop device, as a reboot would.
-  func unmount() throws(HostFailure) {
+  func unmount() throws(HostOperationError) {
     if image.isMounted { try image.unmount() }
   }
 
@@ -101,25 +103,25 @@ struct LocalVolume {
   /// aside once the new data is complete.
   func create(
     bytes: Int64, unlimitedReason: String? = nil, replaces: Bool = false,
-    populate: (String) throws(HostFailure) -> Void = { _ throws(HostFailure) in }
-  ) throws(HostFailure) {
+    populate: (String) throws(HostOperationError) -> Void = { _ throws(HostOperationError) in }
+  ) throws(HostOperationError) {
     try staging.remove()
     try staging.initialize(bytes: bytes, unlimitedReason: unlimitedReason)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try populate(staging.image.mountPoint)
       if replaces { try moveToDeletedVolumes() }
     } catch {
       try staging.remove()
       throw error
     }
-    try withHostFailure(to: "create \(directory)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "create \(directory)") { () throws(Errno) in
       try Files.rename(staging.directory, to: directory)
       try Files.syncDirectory(node.volumesPath)
       try Files.syncDirectory(node.path)
     }
   }
 
-  private func initialize(bytes: Int64, unlimitedReason: String?) throws(HostFailure) {
+  private func initialize(bytes: Int64, unlimitedReason: String?) throws(HostOperationError) {
     try makeDataDirectory()
     if let reason = unlimitedReason ?? VolumeImage.unsupportedReason {
       return try write(reason, to: reasonFile)
@@ -131,9 +133,10 @@ struct LocalVolume {
       return try write(reason, to: reasonFile)
     }
     try image.format(from: image.mountPoint)
-    try withHostFailure(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data)
+    try mapErrnoToHostFailure(to: "remove \(data)") { () throws(Errno) in
+      try Files.removeDirectory(data)
     }
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try image.mount()
     } catch {
       try image.remove()
@@ -144,43 +147,43 @@ struct LocalVolume {
   }
 
   /// The directory is writable by every user of a pod. Its parents keep the host's users out.
-  private func makeDataDirectory() throws(HostFailure) {
-    try withHostFailure(to: "create \(data)") { () throws(Errno) in
+  private func makeDataDirectory() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "create \(data)") { () throws(Errno) in
       try Files.makeDirectories(data, mode: 0o700)
       try Files.setMode(data, 0o777)
     }
   }
 
-  private func hasFiles() throws(HostFailure) -> Bool {
+  private func hasFiles() throws(HostOperationError) -> Bool {
     guard Files.exists(directory) else { return false }
     let lock = try lock()
     defer { extendLifetime(lock) }
     if Files.exists(image.file) { try image.mount() }
     guard Files.exists(data) else { return false }
-    return try withHostFailure(to: "list \(data)") { () throws(Errno) in
+    return try mapErrnoToHostFailure(to: "list \(data)") { () throws(Errno) in
       try !Files.list(data).isEmpty
     }
   }
 
   /// Moves the data to the `DeletedVolumeStore` under a new name, so that no claim can recover it.
-  func moveToDeletedVolumes() throws(HostFailure) {
+  func moveToDeletedVolumes() throws(HostOperationError) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
-    guard try !isInUse() else { throw HostFailure("a pod on the node is using the volume") }
+    guard try !isInUse() else { throw HostOperationError("a pod on the node is using the volume") }
     try unmount()
-    try withHostFailure(to: "move \(directory)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "move \(directory)") { () throws(Errno) in
       try DeletedVolumeStore(in: node.volumesPath).addVolume(
         directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
     }
   }
 
-  private func softDelete(claim: String) throws(HostFailure) {
+  private func softDelete(claim: String) throws(HostOperationError) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try withHostFailure(to: "delete \(directory)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "delete \(directory)") { () throws(Errno) in
       do throws(Errno) {
         try DeletedVolumeStore(in: node.volumesPath).addVolume(directory, named: name, claim: claim)
       } catch {
@@ -191,28 +194,28 @@ struct LocalVolume {
     }
   }
 
-  private func recoverDeletedVolume(_ source: String, claim: String) throws(HostFailure) {
+  private func recoverDeletedVolume(_ source: String, claim: String) throws(HostOperationError) {
     if try node.listLocalVolumes().contains(where: { $0.name == source }) {
-      throw HostFailure("waiting until the volume \(source) is deleted, to recover its data")
+      throw HostOperationError("waiting until the volume \(source) is deleted, to recover its data")
     }
-    let isRecovered = try withHostFailure(to: "recover \(source)") { () throws(Errno) in
+    let isRecovered = try mapErrnoToHostFailure(to: "recover \(source)") { () throws(Errno) in
       try DeletedVolumeStore(in: node.volumesPath).recoverVolume(
         source, claim: claim, to: directory)
     }
     guard isRecovered else {
-      throw HostFailure(
+      throw HostOperationError(
         "\(VolumeRecovery.lostMessage) \(source) of the PVC \(claim.prefix { $0 != "@" }), or it "
           + "belongs to an earlier namespace of that name; to get an empty volume, "
           + "remove the PVC's annotation \(VolumeRecovery.annotation)")
     }
   }
 
-  private func remove() throws(HostFailure) {
+  private func remove() throws(HostOperationError) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remove \(directory)") { () throws(Errno) in
       try Mounts.removeTree(directory)
       try Files.syncDirectory(node.volumesPath)
     }
@@ -220,9 +223,9 @@ struct LocalVolume {
 
   // MARK: - Maintenance
 
-  private func ensureReady(bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+  private func ensureReady(bytes: Int64) throws(HostOperationError) -> VolumeOperationResult {
     guard isPlainDirectory || Files.exists(image.file) else {
-      throw HostFailure(
+      throw HostOperationError(
         "the volume data in \(directory) is missing: restore that directory, or delete the "
           + "PersistentVolumeClaim; if the PVC was moved after a backup that was then restored, "
           + "run 'keelson hosts move-claim' again")
@@ -235,18 +238,19 @@ struct LocalVolume {
     var reason = try image.reserveSpaceIfSparse()
     if reason == nil { reason = try image.reserveSpace(bytes: bytes) }
     if let reason {
-      throw HostFailure("\(reason); free disk space on the node, or move the data to a new PVC")
+      throw HostOperationError(
+        "\(reason); free disk space on the node, or move the data to a new PVC")
     }
     return try growFileSystem(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
   }
 
   /// Mounts the image. If its file system has failed, unmounts it and kills the containers that use
   /// it, so that the next call can check it.
-  private func mount() throws(HostFailure) {
-    do throws(HostFailure) {
+  private func mount() throws(HostOperationError) {
+    do throws(HostOperationError) {
       try image.mount()
       guard image.hasFailed else { return }
-      throw HostFailure(
+      throw HostOperationError(
         "the volume's file system has failed, and recent writes may be lost; the containers "
           + "that use the volume will be killed, and the volume will be checked and remounted "
           + "automatically")
@@ -260,8 +264,8 @@ struct LocalVolume {
   }
 
   /// Expands the file system to fill the image. Returns false if its use by a pod prevents that.
-  private func growFileSystem(wasMounted: Bool) throws(HostFailure) -> Bool {
-    let bytes = try withHostFailure(to: "inspect \(image.file)") { () throws(Errno) in
+  private func growFileSystem(wasMounted: Bool) throws(HostOperationError) -> Bool {
+    let bytes = try mapErrnoToHostFailure(to: "inspect \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
     if Files.exists(sizeFile), try HostFiles.read(sizeFile).text == "\(bytes)" { return true }
@@ -272,7 +276,7 @@ struct LocalVolume {
       let space = try HostFiles.fileSystemSpace(data)
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
-      let growth = Result { () throws(HostFailure) in
+      let growth = Result { () throws(HostOperationError) in
         try image.growUnmounted(to: bytes, usedBytes: used)
       }
       try image.mount()
@@ -284,7 +288,7 @@ struct LocalVolume {
 
   /// Whether a pod uses the volume. A terminated pod does not count, because its replacement may
   /// arrive before it is cleaned up.
-  private func isInUse() throws(HostFailure) -> Bool {
+  private func isInUse() throws(HostOperationError) -> Bool {
     try node.listPodDirectories().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains
     { pod in
       (try? pod.readDesiredState()?.isReleased != true) ?? true
@@ -294,11 +298,11 @@ struct LocalVolume {
   // MARK: - Files
 
   /// Locks the volume, because volume operations and pod setup run on different threads.
-  private func lock() throws(HostFailure) -> FileDescriptor {
+  private func lock() throws(HostOperationError) -> FileDescriptor {
     try HostFiles.lockDirectory(directory)
   }
 
-  private func write(_ text: String, to file: String) throws(HostFailure) {
+  private func write(_ text: String, to file: String) throws(HostOperationError) {
     try HostFiles.replace(file, with: Bytes(text))
   }
 }

@@ -5,9 +5,9 @@ import NodeAgentCore
 /// Mounts propagate between host and container only below a shared mount (mount_namespaces(7)).
 extension BindMount.Propagation {
   /// Makes one of the pod's directories a shared mount, if this propagation mode needs one.
-  func makeSharedMountIfNeeded(at directory: String) throws(HostFailure) {
+  func makeSharedMountIfNeeded(at directory: String) throws(HostOperationError) {
     if self == .isolated { return }
-    try withHostFailure(to: "make \(directory) a shared mount") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "make \(directory) a shared mount") { () throws(Errno) in
       if !Mounts.isMountPoint(directory) {
         try Mounts.mount(directory, at: directory, .bind)
         // Make the bind mount private first. As a peer of the disk's mount, it would leave a hidden
@@ -19,13 +19,13 @@ extension BindMount.Propagation {
   }
 
   /// Throws if mounts would not propagate at a host path, which only the administrator may change.
-  func checkSupported(at path: String) throws(HostFailure) {
+  func checkSupported(at path: String) throws(HostOperationError) {
     if self == .isolated { return }
-    let tags = try withHostFailure(to: "find the mount of \(path)") { () throws(Errno) in
+    let tags = try mapErrnoToHostFailure(to: "find the mount of \(path)") { () throws(Errno) in
       try Self.optionalFields(ofMountWith: path)
     }
     if tags.contains("shared") || self == .hostToContainer && tags.contains("master") { return }
-    throw HostFailure(
+    throw HostOperationError(
       "mountPropagation \(rawValue) requires \(path) to be on a shared mount: run `mount "
         + "--make-rshared` on its mount point")
   }

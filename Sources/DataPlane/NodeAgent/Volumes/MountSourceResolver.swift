@@ -13,9 +13,9 @@ struct MountSourceResolver {
   let users: Sandbox.UserNamespace?
   let kubelet: KubeletDirectory
 
-  func prepareBindMounts(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
+  func prepareBindMounts(_ mounts: [VolumeMount]) throws(HostOperationError) -> [BindMount] {
     try HostFiles.unmountAndRemoveTree(bindDirectory)
-    let binds = try mounts.enumerated().map { index, mount throws(HostFailure) in
+    let binds = try mounts.enumerated().map { index, mount throws(HostOperationError) in
       var source = try resolveSourcePath(of: mount, bindPath: "\(bindDirectory)/\(index)")
       if let users, try hostPath(of: mount) != nil {
         source = try createIDMappedMount(
@@ -35,7 +35,7 @@ struct MountSourceResolver {
     return binds
   }
 
-  private func resolveSourcePath(of mount: VolumeMount, bindPath: String) throws(HostFailure)
+  private func resolveSourcePath(of mount: VolumeMount, bindPath: String) throws(HostOperationError)
     -> String
   {
     let host = try hostPath(of: mount)
@@ -64,7 +64,7 @@ struct MountSourceResolver {
         .busy: "the subPath contains the node agent's data directory; use hostPath.path instead",
       ]
       let reason = reasons[error] ?? "\(error)"
-      throw HostFailure(
+      throw HostOperationError(
         "failed to prepare subPath \"\(mount.subPath)\" for volumeMount \"\(mount.volume)\": "
           + reason)
     }
@@ -83,9 +83,9 @@ struct MountSourceResolver {
   /// `nobody` in the pod's user namespace.
   private func createIDMappedMount(
     _ source: String, of mount: VolumeMount, into users: Sandbox.UserNamespace, at bindPath: String
-  ) throws(HostFailure) -> String {
+  ) throws(HostOperationError) -> String {
     guard mount.propagation == .isolated else {
-      throw HostFailure(
+      throw HostOperationError(
         "volume \"\(mount.volume)\": mountPropagation is not supported when hostUsers is false")
     }
     do throws(Errno) {
@@ -96,22 +96,24 @@ struct MountSourceResolver {
     } catch {
       let reason =
         error == .invalid ? "its file system does not support ID-mapped mounts" : "\(error)"
-      throw HostFailure("cannot mount volume \"\(mount.volume)\" with hostUsers: false: \(reason)")
+      throw HostOperationError(
+        "cannot mount volume \"\(mount.volume)\" with hostUsers: false: \(reason)")
     }
   }
 
   /// Returns the volume's host path, or nil if the volume is in the pod's directory.
-  private func hostPath(of mount: VolumeMount) throws(HostFailure) -> String? {
+  private func hostPath(of mount: VolumeMount) throws(HostOperationError) -> String? {
     let volumePath = "\(volumes)/\(mount.volume)"
-    return try withHostFailure(to: "find the volume \(volumePath)") { () throws(Errno) in
+    return try mapErrnoToHostFailure(to: "find the volume \(volumePath)") { () throws(Errno) in
       try Files.status(volumePath, followLinks: false).kind == .link
         ? Files.linkTarget(volumePath) : nil
     }
   }
 
   /// The runtime cannot create a mount point in a volume that is already read-only.
-  private func makeMountPoint(for inner: BindMount, in outer: BindMount) throws(HostFailure) {
-    try withHostFailure(to: "create a mount point for \(inner.target)") { () throws(Errno) in
+  private func makeMountPoint(for inner: BindMount, in outer: BindMount) throws(HostOperationError)
+  {
+    try mapErrnoToHostFailure(to: "create a mount point for \(inner.target)") { () throws(Errno) in
       var parts = VolumePath.components(inner.target).dropFirst(
         VolumePath.components(outer.target).count)
       let file = try Files.status(inner.source).kind == .directory ? nil : parts.popLast()

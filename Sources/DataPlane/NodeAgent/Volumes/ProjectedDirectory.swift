@@ -12,7 +12,7 @@ import NodeAgentCore
 /// Containers mount it read-only, so its paths can be trusted.
 struct ProjectedDirectory {
   let path: String
-  let owners: VolumeOwners
+  let owners: VolumeOwnership
 
   private static let current = "..data"
 
@@ -21,7 +21,7 @@ struct ProjectedDirectory {
     return Files.exists(link) ? try Files.linkTarget(link) : "..0"
   }
 
-  func ensureFiles(_ files: [ExactString: VolumeContents.File]) throws(Errno) {
+  func ensureFiles(_ files: [ByteComparedString: VolumeContents.File]) throws(Errno) {
     let link = "\(path)/\(Self.current)"
     var version = try Self.currentVersion(at: path)
     if try !areFilesUpToDate(files, in: "\(path)/\(version)") {
@@ -33,12 +33,15 @@ struct ProjectedDirectory {
       try Files.rename(temporaryLink, to: link)
     }
     try linkEntries(
-      Set(files.keys.compactMap { VolumePath.components($0.string).first.map { ExactString($0) } }),
+      Set(
+        files.keys.compactMap {
+          VolumePath.components($0.string).first.map { ByteComparedString($0) }
+        }),
       of: version)
   }
 
   private func areFilesUpToDate(
-    _ files: [ExactString: VolumeContents.File], in directory: String
+    _ files: [ByteComparedString: VolumeContents.File], in directory: String
   ) throws(Errno) -> Bool {
     guard Files.exists(directory) else { return false }
     for (name, file) in files {
@@ -54,7 +57,7 @@ struct ProjectedDirectory {
     return count == files.count
   }
 
-  private func write(_ files: [ExactString: VolumeContents.File], to directory: String)
+  private func write(_ files: [ByteComparedString: VolumeContents.File], to directory: String)
     throws(Errno)
   {
     try Files.removeTree(directory)
@@ -73,8 +76,8 @@ struct ProjectedDirectory {
   }
 
   /// Links the top-level names of a version, and removes other versions and their links.
-  private func linkEntries(_ names: Set<ExactString>, of version: String) throws(Errno) {
-    let present = Set(try Files.list(path).map { ExactString($0) })
+  private func linkEntries(_ names: Set<ByteComparedString>, of version: String) throws(Errno) {
+    let present = Set(try Files.list(path).map { ByteComparedString($0) })
     for name in names.subtracting(present).map(\.string) {
       try Files.makeSymbolicLink("\(path)/\(name)", to: "\(Self.current)/\(name)")
     }

@@ -10,7 +10,9 @@ struct VolumeChangeSignaller {
   let pod: PodDirectory
 
   /// Call it after the volumes are written. Returns nil if no signal was needed.
-  func deliver(_ request: VolumeChangeSignal) throws(HostFailure) -> VolumeChangeSignal.Outcome? {
+  func signalIfVolumesChanged(_ request: VolumeChangeSignal) throws(HostOperationError)
+    -> VolumeChangeSignal.DeliveryResult?
+  {
     let advice = "correct the annotation \(VolumeChangeSignal.annotation)"
     guard let signal = Signal(stopSignal: request.signal) else {
       return .failed(request, cause: "unknown signal; \(advice)")
@@ -30,8 +32,8 @@ struct VolumeChangeSignaller {
     return isSent ? .sent(request) : nil
   }
 
-  private func readVolumeVersions(of volumes: [String]) throws(HostFailure) -> Bytes {
-    try withHostFailure(to: "read the volumes of \(pod.path)") { () throws(Errno) in
+  private func readVolumeVersions(of volumes: [String]) throws(HostOperationError) -> Bytes {
+    try mapErrnoToHostFailure(to: "read the volumes of \(pod.path)") { () throws(Errno) in
       var text = ""
       for name in volumes {
         text += try ProjectedDirectory.currentVersion(at: "\(pod.path)/volumes/\(name)")
@@ -41,14 +43,14 @@ struct VolumeChangeSignaller {
   }
 
   /// Returns false if the container's program has not started, and so will read the new files.
-  private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
+  private func send(_ signal: Signal, to container: String) throws(HostOperationError) -> Bool {
     let process: ProcessIdentity?
     do throws(PodDirectoryError) {
       process = try pod.readObservedState()?[container]?.running?.process
     } catch {
-      throw HostFailure(error.message)
+      throw HostOperationError(error.message)
     }
-    return try withHostFailure(to: "signal container \(container)") { () throws(Errno) in
+    return try mapErrnoToHostFailure(to: "signal container \(container)") { () throws(Errno) in
       guard let process, try process.hasCalledExec() else { return false }
       try process.signal(signal, boot: try HostIdentity.bootID())
       return true

@@ -16,28 +16,28 @@ struct VolumeDirectories: Sendable {
   }
 
   /// Creates missing volumes and replaces changed files. It writes nothing else.
-  func ensure(_ contents: VolumeContents, in sandbox: Sandbox) throws(HostFailure) {
+  func ensureVolumes(_ contents: VolumeContents, in sandbox: Sandbox) throws(HostOperationError) {
     if contents.volumes.isEmpty { return }
-    let owners = try VolumeOwners(of: contents, in: sandbox.users)
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in
+    let owners = try VolumeOwnership(of: contents, in: sandbox.users)
+    try mapErrnoToHostFailure(to: "create \(path)") { () throws(Errno) in
       // Inaccessible to the host's users, because the volumes in it are world-writable.
       try Files.makeDirectories(path, mode: 0o700)
       guard sandbox.users != nil, try Files.status(path).owner != owners.root else { return }
       try Files.setOwner(path, user: owners.root, group: nil)
     }
     for volume in contents.volumes {
-      do throws(HostFailure) {
+      do throws(HostOperationError) {
         try ensureVolume(volume.backing, named: volume.name, owners, group: contents.group)
       } catch {
-        throw HostFailure(VolumeContents.setupFailureMessage(of: volume.name, error.message))
+        throw HostOperationError(VolumeContents.setupFailureMessage(of: volume.name, error.message))
       }
     }
   }
 
   private func ensureVolume(
-    _ backing: VolumeContents.BackingStorage, named name: String, _ owners: VolumeOwners,
+    _ backing: VolumeContents.BackingStorage, named name: String, _ owners: VolumeOwnership,
     group: UInt32?
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     let volumePath = "\(path)/\(name)"
     switch backing {
     case .disk: try ensureDirectory(at: volumePath, owners)
@@ -54,24 +54,24 @@ struct VolumeDirectories: Sendable {
     case .external: break
     case .files(let files):
       try ensureMemoryVolume(at: volumePath, bytesMax: nil, owners)
-      try withHostFailure(to: "write the files of \(volumePath)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "write the files of \(volumePath)") { () throws(Errno) in
         try ProjectedDirectory(path: volumePath, owners: owners).ensureFiles(files)
       }
     }
   }
 
   private func ensureHostPathVolume(_ requested: HostPath, named name: String, group: UInt32?)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     let node = NodeDirectory(containing: pod)
     var host = requested
     host.path = KubeletDirectory(of: node).translateToHostPath(host.path)
     if let local = LocalVolume(atPath: host.path, of: node) {
       guard host.fileSystem?.options.isEmpty != false else {
-        throw HostFailure(
+        throw HostOperationError(
           "mountOptions are not supported for a volume that Keelson has provisioned")
       }
-      return try local.withMounted { () throws(HostFailure) in
+      return try local.withMounted { () throws(HostOperationError) in
         try linkVolumes([name], to: host, group: group)
       }
     }
@@ -84,41 +84,46 @@ struct VolumeDirectories: Sendable {
 
   /// Makes volumes refer to a path of the host. The group is not shifted for a user namespace,
   /// because such a pod gets an ID-mapped mount.
-  func linkVolumes(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
+  func linkVolumes(_ names: [String], to host: HostPath, group: UInt32?) throws(HostOperationError)
+  {
     try HostFiles.makeDirectories(path, mode: 0o700)
-    for name in names { try HostPathVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
+    for name in names {
+      try HostPathVolume(host).ensureVolume(linkedAt: "\(path)/\(name)", group: group)
+    }
   }
 
   private func ensureHugePagesVolume(
-    at volumePath: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwners
-  ) throws(HostFailure) {
+    at volumePath: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwnership
+  ) throws(HostOperationError) {
     if Mounts.isMountPoint(volumePath) { return }
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "pagesize=\(pageBytes),mode=1777,uid=\(owners.root),gid=\(owners.group)\(size)"
-    try withHostFailure(to: "mount a hugetlbfs at \(volumePath)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "mount a hugetlbfs at \(volumePath)") { () throws(Errno) in
       try Files.makeDirectories(volumePath)
       try Mounts.mount("hugetlbfs", at: volumePath, type: "hugetlbfs", options: options)
     }
   }
 
-  private func ensureDirectory(at volumePath: String, _ owners: VolumeOwners) throws(HostFailure) {
+  private func ensureDirectory(at volumePath: String, _ owners: VolumeOwnership)
+    throws(HostOperationError)
+  {
     if Files.exists(volumePath) { return }
     // Create it atomically, so that a mode that a container has set is never reset.
     let temporaryPath = path + "/.new"
-    try withHostFailure(to: "create \(volumePath)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "create \(volumePath)") { () throws(Errno) in
       try owners.makeDirectory(temporaryPath, mode: 0o777)
       try Files.rename(temporaryPath, to: volumePath)
     }
   }
 
   private func ensureMemoryVolume(
-    at volumePath: String, bytesMax: Int64?, _ owners: VolumeOwners
-  ) throws(HostFailure) {
+    at volumePath: String, bytesMax: Int64?, _ owners: VolumeOwnership
+  ) throws(HostOperationError) {
     if Mounts.isMountPoint(volumePath) { return }
     let mode = String(owners.directoryMode(0o1777), radix: 8)
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "mode=\(mode),uid=\(owners.root),gid=\(owners.group)\(size)"
-    try withHostFailure(to: "mount a tmpfs at \(volumePath)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "mount a tmpfs at \(volumePath)") { () throws(Errno) in
       try Files.makeDirectories(volumePath)
       do throws(Errno) {
         try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options + ",noswap")
@@ -139,7 +144,7 @@ struct VolumeDirectories: Sendable {
 
   /// Kills the containers that mount a path of the host, and removes their subPath mounts. SIGTERM
   /// would let a Job exit with 0 although its writes were lost.
-  func killContainersAndUnmount(hostPath: String) throws(HostFailure) {
+  func killContainersAndUnmount(hostPath: String) throws(HostOperationError) {
     guard hostPaths.contains(hostPath) else { return }
     do {
       for spec in try pod.readDesiredState()?.containers.map(\.spec) ?? [] {
@@ -154,7 +159,7 @@ struct VolumeDirectories: Sendable {
         try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
       }
     } catch {
-      throw HostFailure(
+      throw HostOperationError(
         "the volume's file system has failed; cannot stop the containers that use the volume "
           + "(pod UID \(pod.uid)): \(error)")
     }
@@ -164,7 +169,7 @@ struct VolumeDirectories: Sendable {
   /// because a subPath may have changed.
   func prepareBindMounts(
     _ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil
-  ) throws(HostFailure) -> [BindMount] {
+  ) throws(HostOperationError) -> [BindMount] {
     try MountSourceResolver(
       volumes: path, bindDirectory: "\(path)/.subpaths/\(container)", users: users,
       kubelet: KubeletDirectory(of: NodeDirectory(containing: pod))
@@ -192,9 +197,9 @@ struct VolumeDirectories: Sendable {
   }
 
   /// Detaches every mount, as a reboot would. Volumes on disk keep their files.
-  func unmountAll() throws(HostFailure) {
+  func unmountAll() throws(HostOperationError) {
     guard Files.exists(path) else { return }
-    try withHostFailure(to: "unmount the volumes in \(path)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "unmount the volumes in \(path)") { () throws(Errno) in
       try Mounts.removeTree(path + "/.subpaths")
       for name in try Files.list(path) { try Mounts.detach("\(path)/\(name)") }
       try Mounts.removeTree(path + "/.mounts")
@@ -202,7 +207,7 @@ struct VolumeDirectories: Sendable {
   }
 
   /// Removes all volumes. The files of host paths are kept.
-  func removeAll() throws(HostFailure) {
+  func removeAll() throws(HostOperationError) {
     // Unmount first, because a directory walk fails at the mount of a FUSE server that has exited.
     try unmountAll()
     try HostFiles.unmountAndRemoveTree(path)

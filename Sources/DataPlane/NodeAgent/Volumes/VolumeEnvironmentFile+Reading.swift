@@ -4,17 +4,20 @@ import NodeAgentCore
 
 extension VolumeEnvironmentFile {
   /// Reads the files that exist. Blocks the thread.
-  static func read(_ files: [VolumeEnvironmentFile], of pod: PodDirectory) throws(HostFailure)
+  static func read(_ files: [VolumeEnvironmentFile], of pod: PodDirectory)
+    throws(HostOperationError)
     -> Contents
   {
     var contents = Contents()
     for file in files {
       let name = "\(file.path) in the volume \(file.volume)"
-      guard Pod.isValidUID(file.volume) else { throw HostFailure("cannot read \(name)") }
-      let bytes = try withHostFailure(to: "read \(name)") { () throws(Errno) in
+      guard Pod.isValidUID(file.volume) else { throw HostOperationError("cannot read \(name)") }
+      let bytes = try mapErrnoToHostFailure(to: "read \(name)") { () throws(Errno) in
         try ignoringErrno(.notFound) { () throws(Errno) in try file.read(of: pod) }
       }
-      guard bytes?.count ?? 0 <= bytesMax else { throw HostFailure("\(name) is larger than 1 MiB") }
+      guard bytes?.count ?? 0 <= bytesMax else {
+        throw HostOperationError("\(name) is larger than 1 MiB")
+      }
       contents[file] = bytes
     }
     return contents

@@ -10,8 +10,8 @@ extension VolumeImage {
 
   /// Extends the file to at least `bytes` and allocates all of it. Returns the reason if that is
   /// not possible, and the file then keeps its length.
-  func reserveSpace(bytes: Int64) throws(HostFailure) -> String? {
-    try withHostFailure(to: "reserve space for \(file)") { () throws(Errno) -> String? in
+  func reserveSpace(bytes: Int64) throws(HostOperationError) -> String? {
+    try mapErrnoToHostFailure(to: "reserve space for \(file)") { () throws(Errno) -> String? in
       // Concurrent reservations would both count the same free space.
       let volumesPath = Files.directory(of: Files.directory(of: file))
       let volumes = try Files.open(volumesPath, [.read, .directory])
@@ -45,8 +45,8 @@ extension VolumeImage {
   }
 
   /// Allocates the holes that a tool has left in a file whose space was reserved before.
-  func allocateHoles() throws(HostFailure) {
-    try withHostFailure(to: "reserve space for \(file)") { () throws(Errno) in
+  func allocateHoles() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "reserve space for \(file)") { () throws(Errno) in
       let image = try Files.open(file, .write)
       try image.allocate(from: 0, count: image.status().size)
       try image.sync()
@@ -56,14 +56,14 @@ extension VolumeImage {
   /// Reserves the space of a mounted image that is sparse, after `fstrim` or from an earlier
   /// release. If that is not possible, returns the reason, and makes writes synchronous while the
   /// disk is low on space.
-  func reserveSpaceIfSparse() throws(HostFailure) -> String? {
-    let (status, disk) = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
+  func reserveSpaceIfSparse() throws(HostOperationError) -> String? {
+    let (status, disk) = try mapErrnoToHostFailure(to: "inspect \(file)") { () throws(Errno) in
       (try Files.status(file), try Files.fileSystemSpace(file))
     }
     let reason = try reserveSpace(bytes: 0)
     if reason == nil, status.allocatedBytes >= status.size { return nil }
     let isAtRisk = reason != nil && VolumeSpaceCheck(disk).isLow
-    try withHostFailure(to: "remount \(mountPoint)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "remount \(mountPoint)") { () throws(Errno) in
       try Mounts.mount(
         "", at: mountPoint, [.remount, .noDevices, isAtRisk ? Self.synchronous : []],
         options: (reason == nil ? "nodiscard" : "discard") + ",errors=remount-ro")

@@ -14,8 +14,8 @@ struct VolumeImage {
 
   /// Why this host cannot create images, or nil if the required programs are installed.
   static var unsupportedReason: String? {
-    do throws(HostFailure) {
-      _ = try (VolumeProgram("mke2fs"), VolumeProgram("mount"))
+    do throws(HostOperationError) {
+      _ = try (VolumeHostProgram("mke2fs"), VolumeHostProgram("mount"))
       return nil
     } catch {
       return error.message
@@ -35,7 +35,7 @@ struct VolumeImage {
   }
 
   /// Creates the file system in the reserved file, with the files of `template` in it.
-  func format(from template: String) throws(HostFailure) {
+  func format(from template: String) throws(HostOperationError) {
     // `-T default` gives a small volume the same layout as a large one, because it may be expanded.
     // The inode tables and the journal need no zeroing, because unwritten blocks read as zeros.
     try Self.runProgram(
@@ -45,8 +45,8 @@ struct VolumeImage {
   }
 
   /// Extends the file to at least `bytes`, without changing the file system in it.
-  private func extend(to bytes: Int64) throws(HostFailure) {
-    try withHostFailure(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
+  private func extend(to bytes: Int64) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
       guard try image.status().size < bytes else { return }
       try image.truncate(to: UInt64(bytes))
@@ -56,7 +56,7 @@ struct VolumeImage {
 
   /// Mounts the image. mount(8) reuses the file's existing loop device, because a second one would
   /// corrupt it, and makes the kernel free the device on the last unmount.
-  func mount() throws(HostFailure) {
+  func mount() throws(HostOperationError) {
     if isMounted { return }
     try HostFiles.makeDirectories(mountPoint)
     // A loop device means that the file system is still mounted in some namespace.
@@ -68,8 +68,8 @@ struct VolumeImage {
   }
 
   /// Replays the journal, and repairs errors as far as that is safe without an administrator.
-  private func checkAndRepairFileSystem() throws(HostFailure) {
-    try withHostFailure(to: "check the file system in \(file)") { () throws(Errno) in
+  private func checkAndRepairFileSystem() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "check the file system in \(file)") { () throws(Errno) in
       let (status, disk) = (try Files.status(file), try Files.fileSystemSpace(file))
       // A journal replay that runs out of disk space would damage the file system further.
       if status.allocatedBytes < status.size, disk.availableBytes < Self.checkBytesMin {
@@ -80,14 +80,14 @@ struct VolumeImage {
     guard try Self.runProgramAllowingFailure("e2fsck", ["-p", file]).exit.shellCode >= 4 else {
       return
     }
-    throw HostFailure(
+    throw HostOperationError(
       "the volume's file system needs manual repair: on the node, back up the file \(file), "
         + "then run 'e2fsck -f \(file)'")
   }
 
-  func unmount() throws(HostFailure) {
+  func unmount() throws(HostOperationError) {
     guard Files.exists(mountPoint) else { return }
-    try withHostFailure(to: "unmount \(mountPoint)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "unmount \(mountPoint)") { () throws(Errno) in
       try Mounts.detach(mountPoint)
       // This also removes the copies of the mount in other namespaces.
       try Files.removeDirectory(mountPoint)
@@ -96,7 +96,7 @@ struct VolumeImage {
 
   /// Expands the mounted file system to fill its file. Returns false if the kernel rejects that, as
   /// it does without CAP_SYS_RESOURCE.
-  func growMounted() throws(HostFailure) -> Bool {
+  func growMounted() throws(HostOperationError) -> Bool {
     guard let device = try loopDevice() else { return false }
     try Self.runProgram("losetup", "--set-capacity", device)
     return try Self.runProgramAllowingFailure("resize2fs", [device]).hasSucceeded
@@ -105,17 +105,19 @@ struct VolumeImage {
   /// Expands the unmounted file system to fill its file. Returns false if it is still in use.
   ///
   /// An offline resize has no journal and must not be interrupted, so it is done on a copy.
-  func growUnmounted(to bytes: Int64, usedBytes: UInt64) throws(HostFailure) -> Bool {
+  func growUnmounted(to bytes: Int64, usedBytes: UInt64) throws(HostOperationError) -> Bool {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
     try copy.remove()
     try checkSpaceForCopy(of: usedBytes)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try Self.runProgram("e2image", "-ra", file, copy.file)
       try copy.extend(to: bytes)
       let check = try Self.runProgramAllowingFailure("e2fsck", ["-fp", copy.file])
       // The exit code 1 means that errors were corrected.
-      guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.errorSummary)") }
+      guard check.exit.shellCode <= 1 else {
+        throw HostOperationError("e2fsck: \(check.errorSummary)")
+      }
       try Self.runProgram("resize2fs", copy.file)
       // resize2fs truncates a partial last block.
       try copy.extend(to: bytes)
@@ -123,7 +125,7 @@ struct VolumeImage {
       try copy.remove()
       throw error
     }
-    try withHostFailure(to: "replace \(file)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "replace \(file)") { () throws(Errno) in
       try Files.open(copy.file, .write).sync()
       try Files.rename(copy.file, to: file)
       try Files.syncDirectory(Files.directory(of: file))
@@ -134,20 +136,20 @@ struct VolumeImage {
 
   /// Throws unless 5% of the disk stays free after the copy. A copy that filled the disk would
   /// cause evictions and fail writes to other volumes, on every retry.
-  private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
+  private func checkSpaceForCopy(of used: UInt64) throws(HostOperationError) {
     let disk = try HostFiles.fileSystemSpace(file)
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
-    throw HostFailure(
+    throw HostOperationError(
       "cannot expand the volume: not enough disk space to copy its data (\(file)); "
         + "the node needs \((needed >> 20) + 1) MiB of free space")
   }
 
-  func remove() throws(HostFailure) {
+  func remove() throws(HostOperationError) {
     try HostFiles.removeTree(file)
   }
 
-  func loopDevice() throws(HostFailure) -> String? {
+  func loopDevice() throws(HostOperationError) -> String? {
     try Self.runProgram("losetup", "--noheadings", "--output", "NAME", "--associated", file)
       .split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
@@ -155,15 +157,15 @@ struct VolumeImage {
   // MARK: - Programs
 
   @discardableResult
-  private static func runProgram(_ name: String, _ arguments: String...) throws(HostFailure)
+  private static func runProgram(_ name: String, _ arguments: String...) throws(HostOperationError)
     -> String
   {
-    try VolumeProgram(name).run(arguments, timeout: programTimeout)
+    try VolumeHostProgram(name).run(arguments, timeout: programTimeout)
   }
 
   private static func runProgramAllowingFailure(
     _ name: String, _ arguments: [String]
-  ) throws(HostFailure) -> SubprocessResult {
-    try VolumeProgram(name).runAllowingFailure(arguments, timeout: programTimeout)
+  ) throws(HostOperationError) -> SubprocessResult {
+    try VolumeHostProgram(name).runAllowingFailure(arguments, timeout: programTimeout)
   }
 }

@@ -15,7 +15,7 @@ extension PodTokenRequest {
       at: APICall.namespacedPath(in: pod.namespace, "serviceaccounts", account, "token"))
   }
 
-  public func parseResponse(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
+  public func parseResponse(status: Int, body: Bytes) -> Result<IssuedToken, HostOperationError> {
     guard let response = try? JSONValue(parsing: body) else {
       return .failure(
         makeFetchFailure("the API server returned status \(status) with invalid JSON"))
@@ -31,7 +31,7 @@ extension PodTokenRequest {
     return .success(IssuedToken(text: text, expiry: expiry))
   }
 
-  public func makeFetchFailure(_ reason: String) -> HostFailure {
-    HostFailure("failed to fetch token for service account \"\(account)\": \(reason)")
+  public func makeFetchFailure(_ reason: String) -> HostOperationError {
+    HostOperationError("failed to fetch token for service account \"\(account)\": \(reason)")
   }
 }

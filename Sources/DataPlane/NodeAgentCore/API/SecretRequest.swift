@@ -16,7 +16,9 @@ public struct SecretRequest: Sendable {
       contentType: "application/json", body: Bytes())
   }
 
-  public func parseResponse(status: Int, body: Bytes) -> Result<[String: String], HostFailure> {
+  public func parseResponse(status: Int, body: Bytes) -> Result<
+    [String: String], HostOperationError
+  > {
     let response = try? JSONValue(parsing: body)
     guard status == 200, let response else {
       let reason = response?["message"]?.string ?? "the API server returned status \(status)"
@@ -26,7 +28,7 @@ public struct SecretRequest: Sendable {
     return .success(data.compactMapValues { Base64.decode($0)?.text })
   }
 
-  public func makeFetchFailure(_ reason: String) -> HostFailure {
-    HostFailure("failed to read the Secret \(key.namespace)/\(key.name): \(reason)")
+  public func makeFetchFailure(_ reason: String) -> HostOperationError {
+    HostOperationError("failed to read the Secret \(key.namespace)/\(key.name): \(reason)")
   }
 }

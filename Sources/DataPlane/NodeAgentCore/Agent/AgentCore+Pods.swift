@@ -68,7 +68,7 @@ extension AgentCore {
       pods[uid]?.health.recordExit(of: process, now: context.now)
       planPod(uid, &context)
     case .observed(let uid, let observedState, let isSupervised):
-      pods[uid]?.observe(
+      pods[uid]?.recordObservedState(
         observedState, isSupervisorLockHeld: isSupervised, backoff: planner.backoff,
         at: context.moment)
       planPod(uid, &context)
@@ -131,7 +131,7 @@ extension AgentCore {
     if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) {
       requeuePod(uid, at: due)
     }
-    updateSourceWatches(of: uid, &context)
+    updateConfigSourceWatches(of: uid, &context)
     if pods[uid]?.awaitsSources == true { return }
     let rejection = runAdmission(uid, &context)
     if pods[uid]?.isStarting == false { startQueue.remove(uid) }

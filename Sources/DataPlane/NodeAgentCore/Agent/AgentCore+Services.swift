@@ -63,7 +63,7 @@ extension AgentCore {
     performServiceInformerAction(next, in: namespace, &context)
   }
 
-  mutating func handleServicesDelivery(
+  mutating func handleServiceWatchEvents(
     _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard let namespace = services.first(where: { $0.value.informer.watch == id })?.key else {
@@ -98,7 +98,7 @@ extension AgentCore {
       for change in changes {
         services[namespace]?.updateRecord(change.key, to: change.value?.value)
       }
-      for (uid, spec) in services[namespace]?.takeExpandedPods() ?? [] {
+      for (uid, spec) in services[namespace]?.takePodsWithServiceLinks() ?? [] {
         setPendingSpec(uid, spec, &context)
       }
       performServiceInformerAction(

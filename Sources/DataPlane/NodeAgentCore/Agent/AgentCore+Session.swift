@@ -68,7 +68,7 @@ extension AgentCore {
       } else if let write = session.writes.removeValue(forKey: id) {
         handleWriteResponse(write, result, &context)
       } else {
-        handleSourceResponse(id, result, &context)
+        handleConfigSourceResponse(id, result, &context)
         handleServicesResponse(id, result, &context)
       }
     }
@@ -220,12 +220,12 @@ extension AgentCore {
 
   // MARK: - Desired state
 
-  mutating func handleWatchDelivery(
+  mutating func handleWatchEvents(
     _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard session.informer?.watch == id else {
-      handleSourceDelivery(id, delivery, &context)
-      return handleServicesDelivery(id, delivery, &context)
+      handleConfigSourceWatchEvents(id, delivery, &context)
+      return handleServiceWatchEvents(id, delivery, &context)
     }
     performInformerAction(
       session.informer?.handle(delivery, now: context.now, random: &random), &context)

@@ -5,7 +5,7 @@ import Objects
 
 /// Watches each ConfigMap and Secret for as long as a pod on the node reads it.
 extension AgentCore {
-  mutating func updateSourceWatches(of uid: String, _ context: inout StepContext) {
+  mutating func updateConfigSourceWatches(of uid: String, _ context: inout StepContext) {
     let (needed, current) = (pods[uid]?.watchedSources ?? [], sourcesByPod[uid] ?? [])
     guard needed != current else { return }
     sourcesByPod[uid] = needed.isEmpty ? nil : needed
@@ -31,10 +31,10 @@ extension AgentCore {
         performSourceInformerAction(sources[key]?.informer.startListing(), with: key, &context)
       }
     }
-    _ = deliverSources(to: uid, at: context.moment)
+    _ = applyConfigSources(to: uid, at: context.moment)
   }
 
-  mutating func handleSourceResponse(
+  mutating func handleConfigSourceResponse(
     _ id: StoreCallID, _ result: StoreResult, _ context: inout StepContext
   ) {
     guard let key = sources.first(where: { $0.value.pendingList == id })?.key else { return }
@@ -42,7 +42,7 @@ extension AgentCore {
       sources[key]?.informer.handle(result, now: context.now, random: &random), with: key, &context)
   }
 
-  mutating func handleSourceDelivery(
+  mutating func handleConfigSourceWatchEvents(
     _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
     guard let key = sources.first(where: { $0.value.informer.watch == id })?.key else { return }
@@ -75,10 +75,10 @@ extension AgentCore {
       }
       performSourceInformerAction(
         sources[key]?.informer.dueAction(now: context.now), with: key, &context)
-      notifyReaders(of: key, isChanged: true, &context)
+      notifyConsumerPods(of: key, isChanged: true, &context)
     case .changed(let changes):
       if let last = changes.last { sources[key]?.updateContents(last.value?.value) }
-      notifyReaders(of: key, isChanged: !changes.isEmpty, &context)
+      notifyConsumerPods(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
       // Log the failure only if a pod is waiting for the object. The revision that deletes the last
@@ -92,17 +92,17 @@ extension AgentCore {
     }
   }
 
-  private mutating func notifyReaders(
+  private mutating func notifyConsumerPods(
     of key: ObjectKey, isChanged: Bool, _ context: inout StepContext
   ) {
     let readers = sources[key]?.readers.keys.filter { isChanged || pods[$0]?.sources == nil } ?? []
-    for uid in readers.sorted() where deliverSources(to: uid, at: context.moment) {
+    for uid in readers.sorted() where applyConfigSources(to: uid, at: context.moment) {
       planPod(uid, &context)
     }
   }
 
   /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they changed.
-  private mutating func deliverSources(to uid: String, at moment: ClockReading) -> Bool {
+  private mutating func applyConfigSources(to uid: String, at moment: ClockReading) -> Bool {
     guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedSources else { return false }
     var contents = ConfigSourceContents()
     for key in keys {

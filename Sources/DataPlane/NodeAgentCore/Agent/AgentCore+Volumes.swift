@@ -52,7 +52,7 @@ extension AgentCore {
   }
 
   mutating func handle(
-    _ outcome: VolumeOutcome, ofVolume name: String, _ context: inout StepContext
+    _ outcome: VolumeOperationResult, ofVolume name: String, _ context: inout StepContext
   ) {
     if case .failed(let cause) = outcome {
       context.log("a volume operation failed", [["volume", name], ["error", cause]])

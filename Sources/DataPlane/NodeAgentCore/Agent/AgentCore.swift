@@ -60,7 +60,7 @@ public struct AgentCore: Core, Sendable {
     case store(StoreEvent)
     case runtime(PodRuntimeEvent)
     case prerequisite(uid: String, PrerequisiteEvent)
-    indirect case volume(name: String, VolumeOutcome)
+    indirect case volume(name: String, VolumeOperationResult)
     /// The host's properties. Until the first report, no pod is rejected for lack of resources.
     indirect case nodeReport(NodeReport)
     case resourcesMeasured([PressureSignal: AvailableResource])
@@ -188,7 +188,7 @@ public struct AgentCore: Core, Sendable {
     switch event {
     case .start(let recovered): start(recovered, &context)
     case .store(.completed(let id, let result)): handleStoreResponse(id, result, &context)
-    case .store(.delivered(let id, let delivery)): handleWatchDelivery(id, delivery, &context)
+    case .store(.delivered(let id, let delivery)): handleWatchEvents(id, delivery, &context)
     case .runtime(let event): handle(event, &context)
     case .prerequisite(let uid, let event): handle(event, of: uid, &context)
     case .volume(let name, let outcome): handle(outcome, ofVolume: name, &context)

@@ -5,7 +5,7 @@ extension AgentPod {
   /// How long after its grace period the node still waits for a pod to terminate.
   private static let terminationTimeout = Duration.seconds(30)
 
-  var disruption: DisruptionSettings? { (eviction ?? desiredState?.failure)?.disruption }
+  var disruption: EvictionTerminationSettings? { (eviction ?? desiredState?.failure)?.disruption }
 
   /// Whether no container runs or will run, and the pod's teardown has finished or keeps failing.
   var isTerminated: Bool {

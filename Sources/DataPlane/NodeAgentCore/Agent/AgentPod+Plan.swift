@@ -59,7 +59,7 @@ extension AgentPod {
 
   /// Also pulls the images of containers that have never run, so no pull awaits an init container.
   private mutating func fetchImages(
-    of setup: ContainerPodSetup, due: [String: Int], _ context: inout PrerequisiteContext
+    of setup: OCIPodConfiguration, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
     guard let secrets = setup.pullSecrets(in: sources) else { return }
     for template in setup.templates
@@ -70,7 +70,7 @@ extension AgentPod {
   }
 
   private mutating func containerSpec(
-    of template: ContainerTemplate, in setup: ContainerPodSetup,
+    of template: ContainerTemplate, in setup: OCIPodConfiguration,
     on readySandbox: PodPlanner.ReadySandbox, _ node: NodeContext,
     _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {

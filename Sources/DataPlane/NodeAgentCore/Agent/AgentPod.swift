@@ -48,7 +48,7 @@ struct AgentPod: Sendable {
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// Set while the containers are stopped for a node shutdown, after which they restart.
-  private(set) var suspension: DisruptionSettings?
+  private(set) var suspension: EvictionTerminationSettings?
   var pendingEvents: [EventMessage] = []
 
   init(uid: String) {
@@ -77,8 +77,8 @@ struct AgentPod: Sendable {
     return isFinished && !shouldRun ? [] : sourceKeys
   }
 
-  var progress: PodProgress {
-    PodProgress(desiredState: desiredState, observedState: observedState)
+  var progress: PodContainerPhases {
+    PodContainerPhases(desiredState: desiredState, observedState: observedState)
   }
 
   /// Whether the pod is not deleted, has not completed, and has not been failed by the node.
@@ -163,7 +163,7 @@ struct AgentPod: Sendable {
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
     case .run(let pod), .stop(let pod):
       guard (disruption ?? suspension)?.drains == true, !pod.isDrained else { break }
-      drainSeconds = min(DisruptionSettings.drainSecondsMax, pod.gracePeriodSeconds)
+      drainSeconds = min(EvictionTerminationSettings.drainSecondsMax, pod.gracePeriodSeconds)
     case .remove, .invalid: break
     }
     let start = now + .seconds(drainSeconds)
@@ -179,7 +179,7 @@ struct AgentPod: Sendable {
   }
 
   /// Stops the containers without failing the pod. With nil, they may start again.
-  mutating func updateSuspension(_ settings: DisruptionSettings?, now: Instant) {
+  mutating func updateSuspension(_ settings: EvictionTerminationSettings?, now: Instant) {
     suspension = settings
     updateGracePeriodStart(now: now)
   }
@@ -196,7 +196,7 @@ struct AgentPod: Sendable {
     sources: ConfigSourceContents, for decodingContext: PodDecodingContext, at moment: ClockReading
   ) {
     self.sources = sources
-    prerequisites.invalidate()
+    prerequisites.invalidateVolumeContents()
     guard let storedSpec, runtime == .process else { return }
     applySpec(storedSpec, for: decodingContext)
     setObservedState(observedState, at: moment)
@@ -205,7 +205,7 @@ struct AgentPod: Sendable {
   private mutating func applySpec(
     _ storedSpec: StoredPodSpec, for decodingContext: PodDecodingContext
   ) {
-    prerequisites.invalidate()
+    prerequisites.invalidateVolumeContents()
     do throws(PodError) {
       let pod = try decodePod(storedSpec.value, for: decodingContext)
       self.pod = pod
@@ -252,17 +252,17 @@ struct AgentPod: Sendable {
     if runtime == .process {
       // Only the host's administrator can write a static pod.
       if !decodingContext.isHollow, !StaticPod.isStatic(uid) {
-        try RuntimeClass.checkHostProcess(object, for: decodingContext)
+        try RuntimeClass.checkHostProcessAllowed(object, for: decodingContext)
       }
       for container in (pendingDesiredState ?? desiredState)?.containers ?? [] {
         decodingContext.startedEnvironments[container.spec.name] = container.spec.environment
       }
-      setRequiredSources(
+      setRequiredConfigSources(
         decodingContext.isHollow ? [] : Self.sourceKeys(object, for: decodingContext))
       decodingContext.sources = sources?.variables
     }
     let pod = try Pod(value, uid: uid, for: decodingContext)
-    if let setup = pod.setup { setRequiredSources(setup.sources) }
+    if let setup = pod.setup { setRequiredConfigSources(setup.sources) }
     return pod
   }
 
@@ -273,7 +273,7 @@ struct AgentPod: Sendable {
     return desiredState.containers.first.map { $0.spec.oci == nil ? .process : .containers }
   }
 
-  private mutating func setRequiredSources(_ keys: [ObjectKey]) {
+  private mutating func setRequiredConfigSources(_ keys: [ObjectKey]) {
     if !sourceKeys.isSuperset(of: keys) { sources = nil }
     if keys.isEmpty { sources = ConfigSourceContents() }
     sourceKeys = Set(keys)
@@ -300,7 +300,9 @@ struct AgentPod: Sendable {
   mutating func handleDesiredStateSaved(_ desiredState: DesiredPodState) {
     for container in desiredState.containers where container.stop != nil && runtime == .containers {
       guard self.desiredState?[container.spec.name]?.stop == nil else { continue }
-      if let event = health.event(onStopOf: container.spec.name) { pendingEvents.append(event) }
+      if let event = health.killingEvent(onStopOf: container.spec.name) {
+        pendingEvents.append(event)
+      }
     }
     if let failure = desiredState.failure, self.desiredState?.failure == nil,
       failure.reason == "Evicted"
@@ -312,7 +314,7 @@ struct AgentPod: Sendable {
   }
 
   /// Stores the supervisor's observed state, and records when each exit was first seen.
-  mutating func observe(
+  mutating func recordObservedState(
     _ observedState: ObservedPodState?, isSupervisorLockHeld: Bool, backoff: RestartBackoff,
     at moment: ClockReading
   ) {
@@ -376,7 +378,7 @@ struct AgentPod: Sendable {
   }
 
   /// Handles the result of a probe, hook or inspection. Returns whether to plan the pod again.
-  mutating func handle(_ outcome: ContainerCallResult, of call: ContainerCall, now: Instant) -> Bool
+  mutating func handle(_ outcome: ProbeOrHookResult, of call: ProbeOrHookCall, now: Instant) -> Bool
   {
     let before = (health.probeResults(of: pod), health.isSettling)
     if let event = health.handleResult(call, outcome, now: now) { pendingEvents.append(event) }
@@ -454,7 +456,7 @@ struct AgentPod: Sendable {
   // MARK: - Reporting
 
   /// `host` contains the node's addresses.
-  func makeStatusReport(backoff: RestartBackoff, host: [String]) -> PodReport {
+  func makeStatusReport(backoff: RestartBackoff, host: [String]) -> PodStatusReport {
     var input = planInput
     // Until it is removed, a pod whose key was deleted is reported as terminating.
     if case .remove = intent, let pod { input.intent = .stop(pod) }
@@ -478,7 +480,7 @@ struct AgentPod: Sendable {
         return containerStatus
       }
     }
-    var report = PodReport(
+    var report = PodStatusReport(
       uid: uid, name: pod?.name ?? summary.name, namespace: pod?.namespace ?? summary.namespace,
       desiredRevision: storedSpec?.revision ?? 0, status: status)
     report.hasMounts = !prerequisites.host.isEmpty && pod?.setup?.dependsOnDrivers == true

@@ -30,7 +30,7 @@ public struct NodeRegistrationTracker: Core, Sendable {
 
   /// `state` is the state from the agent's previous session with the store.
   public init(node: String, state: State, entropy: UInt64) {
-    key = NetworkKey.node(node).bytes
+    key = NetworkRecordKey.node(node).bytes
     feed = PrefixWatcher(key, entropy: entropy)
     self.state = state
   }

@@ -12,13 +12,13 @@ public indirect enum PodRuntimeCommand: Hashable, Sendable {
   /// events follow, and `supervisorExited` when it has exited or could not be started.
   case startSupervisor(uid: String)
   /// Run a probe, hook or inspection on a running container, and complete it within its timeout.
-  case call(ContainerCall)
+  case call(ProbeOrHookCall)
   /// Remove a deleted pod from the node. None of its containers is running.
   case removePod(uid: String)
 }
 
 /// One probe, lifecycle hook or process inspection for a container.
-public struct ContainerCall: Hashable, Sendable {
+public struct ProbeOrHookCall: Hashable, Sendable {
   public var uid: String
   /// The running container's spec. An exec command gets its environment and working directory.
   public var spec: ContainerSpec
@@ -40,8 +40,8 @@ public struct ContainerCall: Hashable, Sendable {
   }
 }
 
-public enum ContainerCallResult: Hashable, Sendable {
-  case inspected(ProcessActivity)
+public enum ProbeOrHookResult: Hashable, Sendable {
+  case inspected(ProcessRunState)
   case succeeded
   /// The probe counts as successful, but did not check the container.
   case warning(String)
@@ -52,7 +52,7 @@ public enum ContainerCallResult: Hashable, Sendable {
 }
 
 /// The current scheduling state of a container's main process.
-public enum ProcessActivity: Hashable, Sendable {
+public enum ProcessRunState: Hashable, Sendable {
   /// The process is paused before exec.
   case paused
   /// The process, or another thread in its container, is runnable or waiting for disk I/O.
@@ -73,7 +73,7 @@ public indirect enum PodRuntimeEvent: Hashable, Sendable {
   case observed(uid: String, ObservedPodState?, isSupervised: Bool)
   /// A process that the observed state lists as running has exited.
   case exitUnrecorded(uid: String, ProcessIdentity)
-  case callCompleted(ContainerCall, ContainerCallResult)
+  case callCompleted(ProbeOrHookCall, ProbeOrHookResult)
   /// Follows an `observed` event with the state after the supervisor's exit.
   case supervisorExited(uid: String, SupervisorExit)
 }

@@ -35,7 +35,7 @@ struct ServiceWatch: Sendable {
 
   /// Updates one Service. A value that cannot be decoded counts as a deletion.
   mutating func updateRecord(_ key: Bytes, to value: Bytes?) {
-    guard case .service(let service)? = NetworkKey(key) else { return }
+    guard case .service(let service)? = NetworkRecordKey(key) else { return }
     entries[service.name] = nil
     guard let value,
       case .service(_, let record?)? = try? NetworkChange(key: .service(service), value: value)
@@ -45,7 +45,7 @@ struct ServiceWatch: Sendable {
 
   /// Removes the waiting pods whose required revision has been reached, and returns their specs
   /// with the Service links expanded.
-  mutating func takeExpandedPods() -> [(uid: String, file: StoredPodSpec)] {
+  mutating func takePodsWithServiceLinks() -> [(uid: String, file: StoredPodSpec)] {
     guard informer.isListed else { return [] }
     let ready = waiting.filter { $0.value.requiredRevision <= informer.revision }.sorted {
       $0.key < $1.key

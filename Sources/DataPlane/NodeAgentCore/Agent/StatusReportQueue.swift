@@ -22,7 +22,7 @@ struct StatusReportQueue: Sendable {
   /// because most reports of a starting pod are replaced before that.
   private enum DesiredValue: Sendable {
     case text(Bytes)
-    case pod(PodReport)
+    case pod(PodStatusReport)
 
     var text: Bytes {
       switch self {
@@ -55,7 +55,7 @@ struct StatusReportQueue: Sendable {
     scheduleWrite(key, by: time)
   }
 
-  mutating func setDesiredReport(_ report: PodReport, at key: Bytes, by time: Instant) {
+  mutating func setDesiredReport(_ report: PodStatusReport, at key: Bytes, by time: Instant) {
     desired[key] = .pod(report)
     scheduleWrite(key, by: time)
   }

@@ -37,31 +37,31 @@ public struct CDISpecs: Sendable {
     }
   }
 
-  public func containerEdits(for names: [String]) throws(HostFailure) -> ContainerEdits {
+  public func containerEdits(for names: [String]) throws(HostOperationError) -> ContainerEdits {
     var edits = ContainerEdits()
     var files: Set<String> = []
     for name in names {
       guard let definitions = devices[name], let definition = definitions.first else {
         let hint = unreadable.first.map { "; \($0) is not a valid CDI file" } ?? ""
-        throw HostFailure(
+        throw HostOperationError(
           "the CDI device \(name) is not defined in "
             + Self.directories.joined(separator: " or ") + hint)
       }
       guard definitions.count == 1 else {
-        throw HostFailure(
+        throw HostOperationError(
           "the CDI device \(name) is defined in both \(definition.file) and \(definitions[1].file)")
       }
       let isFirstOfFile = files.insert(definition.file).inserted
       for value in (isFirstOfFile ? [definition.sharedEdits] : []) + [definition.deviceEdits] {
         edits.append(
           try ContainerEdits(
-            JSONReader<HostFailure>(value, path: "\(definition.file): containerEdits")))
+            JSONReader<HostOperationError>(value, path: "\(definition.file): containerEdits")))
       }
     }
     return edits
   }
 }
 
-extension HostFailure: JSONReaderError {
+extension HostOperationError: JSONReaderError {
   public init(path: String, expected: String) { self.init("\(path): expected \(expected)") }
 }

@@ -87,7 +87,7 @@ public struct ContainerEdits: Hashable, Sendable {
 
   /// Reads a device plugin's ContainerAllocateResponse, except for its CDI devices. `onHost`
   /// translates the plugin's paths.
-  init(_ response: PluginMessage, onHost: (String) -> String) throws(HostFailure) {
+  init(_ response: PluginMessage, onHost: (String) -> String) throws(HostOperationError) {
     environment = try response.stringMapField(1).sorted(by: <).map { "\($0)=\($1)" }
     mounts = try response.repeatedMessageField(2).map {
       Mount(
@@ -100,13 +100,13 @@ public struct ContainerEdits: Hashable, Sendable {
     }
   }
 
-  /// Collects the hostPath volumes whose names start with `ContainerControl.deviceVolumePrefix`.
+  /// Collects the hostPath volumes whose names start with `DockerCompatibility.deviceVolumePrefix`.
   init(deviceVolumesOf container: CoreV1.Container, in spec: CoreV1.PodSpec) {
     for mount in container.volumeMounts
     where mount.json["subPath"] == nil && mount.json["subPathExpr"] == nil {
-      guard let name = mount.name.removingPrefix(ContainerControl.deviceVolumePrefix),
+      guard let name = mount.name.removingPrefix(DockerCompatibility.deviceVolumePrefix),
         case let access = String(name.prefix { $0 != "-" }),
-        ContainerControl.isDeviceAccess(access),
+        DockerCompatibility.isDeviceAccess(access),
         let source = spec.volumes.first(where: { $0.name == mount.name })?.hostPath?.path,
         (source + "/").hasPrefix(bytes: "/dev/")
       else { continue }

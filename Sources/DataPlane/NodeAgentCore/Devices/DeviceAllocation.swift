@@ -8,7 +8,7 @@ public struct DeviceRequest: Hashable, Sendable {
   public let counts: [String: Int]
   /// The init containers that exit before this container starts. It can reuse their devices.
   let predecessors: Set<String>
-  public var claims: Result<[ContainerClaimUse], HostFailure> = .success([])
+  public var claims: Result<[ContainerClaimUse], HostOperationError> = .success([])
 }
 
 /// The devices of one resource that a container has. A pod's allocations are stored on the node
@@ -27,12 +27,12 @@ public struct DeviceAllocation: Hashable, Sendable {
 
   /// Returns the edits that the plugin has requested. `specs` is called only for CDI devices.
   public func containerEdits(
-    onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
-  ) throws(HostFailure) -> ContainerEdits {
+    onHost: (String) -> String, specs: () throws(HostOperationError) -> CDISpecs
+  ) throws(HostOperationError) -> ContainerEdits {
     guard
       let containerResponse = try PluginMessage(decoding: response).repeatedMessageField(1).first
     else {
-      throw HostFailure("the device plugin for \(resource) returned no allocation")
+      throw HostOperationError("the device plugin for \(resource) returned no allocation")
     }
     var edits = try ContainerEdits(containerResponse, onHost: onHost)
     let annotated = try containerResponse.stringMapField(4).sorted(by: <).filter {

@@ -12,7 +12,7 @@ public struct DeviceCandidates: Equatable, Sendable {
   public init(
     of resource: String, for request: DeviceRequest, among devices: [String: Bool],
     own: [DeviceAllocation], others: [DeviceAllocation]
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     (container, self.resource, count) = (request.container, resource, request.counts[resource] ?? 0)
     let own = own.filter { $0.resource == resource }
     let earlier = own.filter { $0.container == request.container }.flatMap(\.ids)
@@ -23,7 +23,7 @@ public struct DeviceCandidates: Equatable, Sendable {
     let taken = Set(finished + rest + others.filter { $0.resource == resource }.flatMap(\.ids))
     free = devices.filter { $0.value && !taken.contains($0.key) }.keys.sorted()
     guard required.count + free.count >= count else {
-      throw HostFailure(
+      throw HostOperationError(
         "not enough free, healthy devices of \(resource): requested \(count), "
           + "available \(required.count + free.count)")
     }

@@ -15,16 +15,18 @@ public struct DevicePlugin: Sendable {
     method: "v1beta1.DevicePlugin/GetDevicePluginOptions", timeout: .seconds(10))
 
   /// Reads a RegisterRequest. The endpoint is a socket path relative to the plugin directory.
-  public static func parseRegistration(_ request: PluginMessage) throws(HostFailure) -> (
+  public static func parseRegistration(_ request: PluginMessage) throws(HostOperationError) -> (
     resource: String, endpoint: String
   ) {
     guard request.stringField(1) == version else {
-      throw HostFailure(
+      throw HostOperationError(
         "the API version \"\(request.stringField(1))\" is not supported; use \(version)")
     }
     guard let endpoint = VolumePath.normalizedRelativePath(request.stringField(2)),
       !endpoint.isEmpty
-    else { throw HostFailure("the endpoint \"\(request.stringField(2))\" is not a relative path") }
+    else {
+      throw HostOperationError("the endpoint \"\(request.stringField(2))\" is not a relative path")
+    }
     return (request.stringField(3), endpoint)
   }
 
@@ -36,7 +38,7 @@ public struct DevicePlugin: Sendable {
   }
 
   /// Replaces the devices with those of a ListAndWatchResponse.
-  public mutating func updateDevices(_ response: PluginMessage) throws(HostFailure) {
+  public mutating func updateDevices(_ response: PluginMessage) throws(HostOperationError) {
     devices = try response.repeatedMessageField(1).reduce(into: [:]) {
       $0[$1.stringField(1)] = $1.stringField(2) == "Healthy"
     }
@@ -54,7 +56,7 @@ public struct DevicePlugin: Sendable {
       request: PluginMessage([1: .message(request)]))
   }
 
-  public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostFailure)
+  public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostOperationError)
     -> [String]
   {
     try response.messageField(1).repeatedStringField(1)

@@ -70,14 +70,15 @@ public struct ContainerClaimUse: Hashable, Sendable {
   let requests: Set<String>
 
   /// Returns an entry for every claim of the pod, as all are prepared before any container starts.
-  static func claimUses(of container: CoreV1.Container, in pod: CoreV1.Pod) throws(HostFailure)
+  static func claimUses(of container: CoreV1.Container, in pod: CoreV1.Pod)
+    throws(HostOperationError)
     -> [ContainerClaimUse]
   {
     let named = Dictionary(grouping: container.resources.claims, by: \.name)
-    return try pod.spec.resourceClaims.map { entry throws(HostFailure) in
+    return try pod.spec.resourceClaims.map { entry throws(HostOperationError) in
       let json = pod.json["resourceClaims"]?[entry.name]
       guard let json, json["uid"] != nil else {
-        throw HostFailure(
+        throw HostOperationError(
           json?["problem"]?.string ?? "waiting for the ResourceClaim of \"\(entry.name)\"")
       }
       return ContainerClaimUse(

@@ -36,7 +36,8 @@ public struct HollowHost: Sendable {
   var nextDue: Instant? { responses.lazy.map(\.due).min() }
 
   mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: ClockReading) {
-    let failure = random.randomBool(settings.failures) ? HostFailure("simulated failure") : nil
+    let failure =
+      random.randomBool(settings.failures) ? HostOperationError("simulated failure") : nil
     let event: PrerequisiteEvent
     switch command {
     case .host(let step):
@@ -44,7 +45,7 @@ public struct HollowHost: Sendable {
       let result = takesEffect ? apply(step, for: uid) : .done
       event = .host(failure.map(HostOperation.Outcome.failed) ?? result)
     case .image(let container, let request):
-      var image = LocalImage(id: "")
+      var image = UnpackedImage(id: "")
       image.command = [container]
       let outcome = failure.map { ImageRequestResult.failed($0.message) } ?? .present(image)
       event = .image(container: container, request, outcome)
@@ -73,7 +74,7 @@ public struct HollowHost: Sendable {
   }
 
   private mutating func simulateVolumeOperation(_ operation: DesiredVolumeState, _ name: String)
-    -> VolumeOutcome
+    -> VolumeOperationResult
   {
     switch operation {
     case .create(let bytes), .retain(let bytes), .recover(let bytes, _, _):

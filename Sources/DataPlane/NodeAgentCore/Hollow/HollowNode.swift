@@ -114,7 +114,7 @@ public struct HollowNode: Core, Sendable {
     case .tick:
       requestedWake = nil
       var changes: [HollowRuntime.RuntimeChange] = []
-      runtime.advance(to: moment, into: &changes)
+      runtime.advanceClock(to: moment, into: &changes)
       deliverToAgent(
         changes.map(agentEvent(of:)) + host.takeDueResponses(by: moment.instant), moment, &effects)
       if let due = agentWake, due <= moment.instant {
@@ -209,7 +209,7 @@ public struct HollowNode: Core, Sendable {
     switch command {
     case .saveSpec(let uid, let spec):
       disk[uid, default: StoredPod(uid: uid, spec: spec)].spec = spec
-      runtime.setExitPlan(HollowExitPlan(pod: spec.value), in: uid)
+      runtime.setExitPlan(HollowContainerExitSettings(pod: spec.value), in: uid)
       response = storedPod(uid).map(PodRuntimeEvent.specSaved)
     case .saveDesiredState(let uid, let desiredState):
       disk[uid]?.desiredState = desiredState
@@ -227,7 +227,7 @@ public struct HollowNode: Core, Sendable {
       runtime.removePod(uid)
     }
     // Run the starts and exits that have no delay.
-    runtime.advance(to: moment, into: &changes)
+    runtime.advanceClock(to: moment, into: &changes)
     return (response.map { [.runtime($0)] } ?? []) + changes.map(agentEvent(of:))
   }
 

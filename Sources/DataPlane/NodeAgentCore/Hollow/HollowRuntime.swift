@@ -70,7 +70,7 @@ public struct HollowRuntime: Sendable {
   private enum SimulatedEvent: Equatable, Sendable {
     case spawned(container: String, ProcessIdentity)
     case exited(container: String, ProcessIdentity, ProcessExitStatus)
-    case runTimeElapsed(container: String, ProcessIdentity, HollowExitPlan)
+    case runTimeElapsed(container: String, ProcessIdentity, HollowContainerExitSettings)
     case tick
   }
 
@@ -112,7 +112,7 @@ public struct HollowRuntime: Sendable {
   }
 
   /// Replaces the pod's exit plan, also for containers that are already running.
-  mutating func setExitPlan(_ exitPlan: HollowExitPlan?, in uid: String) {
+  mutating func setExitPlan(_ exitPlan: HollowContainerExitSettings?, in uid: String) {
     guard exitPlan != pods[uid]?.exitPlan else { return }
     pods[uid, default: HollowPod()].exitPlan = exitPlan
     for name in exitPlan?.containers ?? [] { schedulePlannedExit(of: name, in: uid) }
@@ -140,7 +140,7 @@ public struct HollowRuntime: Sendable {
     stepSupervisor(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
 
-  public mutating func advance(to moment: ClockReading, into changes: inout [RuntimeChange]) {
+  public mutating func advanceClock(to moment: ClockReading, into changes: inout [RuntimeChange]) {
     while let first = schedule.first, first.due <= moment.instant {
       _ = schedule.popFirst()
       fireEvent(first, at: moment, into: &changes)
@@ -155,7 +155,7 @@ public struct HollowRuntime: Sendable {
   }
 
   /// All probes and hooks succeed.
-  public func simulateCallResult(_ call: ContainerCall) -> ContainerCallResult {
+  public func simulateCallResult(_ call: ProbeOrHookCall) -> ProbeOrHookResult {
     guard case .inspect = call.action else { return .succeeded }
     switch findProcess(call.process, of: call.spec.name, in: call.uid)?.stage {
     case .spawning, .paused: return .inspected(.paused)

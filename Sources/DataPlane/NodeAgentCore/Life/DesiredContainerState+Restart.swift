@@ -12,7 +12,7 @@ extension DesiredContainerState {
   /// container of an earlier sandbox, it waits for the init containers.
   var isReset: Bool { spec.oci?.sandboxID == Self.resetSandbox }
 
-  mutating func markForReset() { spec.oci?.sandboxID = Self.resetSandbox }
+  mutating func markForRestartAllContainers() { spec.oci?.sandboxID = Self.resetSandbox }
 
   private static let resetSandbox = "reset"
 

@@ -116,7 +116,7 @@ struct PodPlanBuilder {
     let running = indices.filter { !progress.hasTerminated(desiredState.containers[$0]) }
     for index in running { stopContainer(index, graceSeconds: 0) }
     guard running.isEmpty else { return false }
-    for index in indices { desiredState.containers[index].markForReset() }
+    for index in indices { desiredState.containers[index].markForRestartAllContainers() }
     return true
   }
 
@@ -327,8 +327,8 @@ struct PodPlanBuilder {
 
   // MARK: - Pod state
 
-  private var progress: PodProgress {
-    PodProgress(desiredState: desiredState, observedState: input.observedState)
+  private var progress: PodContainerPhases {
+    PodContainerPhases(desiredState: desiredState, observedState: input.observedState)
   }
 
   /// Whether the supervisor has processed the desired state, and no container runs or is about to.

@@ -58,7 +58,7 @@ public struct PodPlanner: Sendable {
     public var hasNoHostResources = true
     public var eviction: PodFailure?
     /// Set while the containers are stopped for a node shutdown, after which they restart.
-    public var suspension: DisruptionSettings?
+    public var suspension: EvictionTerminationSettings?
     public var resizeRejection: WaitingReason?
     public var runtime = RuntimeClass.process
 

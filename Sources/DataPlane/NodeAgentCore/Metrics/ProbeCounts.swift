@@ -14,7 +14,7 @@ public struct ProbeCounts: Sendable {
 
   /// Counts the outcome if the call was a probe of a pod that `core` still has.
   public mutating func countResult(
-    _ outcome: ContainerCallResult, of call: ContainerCall, in core: AgentCore
+    _ outcome: ProbeOrHookResult, of call: ProbeOrHookCall, in core: AgentCore
   ) {
     let type: String
     switch call.purpose {

@@ -79,10 +79,12 @@ public struct CNIChain: Equatable, Sendable {
   public init(
     parsing bytes: Bytes, path: String, ports: [PortMapping],
     bandwidth: PodBandwidth = PodBandwidth(), settings: NetworkSettings
-  ) throws(HostFailure) {
-    let list = try JSONValue(parsing: bytes) { HostFailure("\(path) is not valid JSON: \($0)") }
+  ) throws(HostOperationError) {
+    let list = try JSONValue(parsing: bytes) {
+      HostOperationError("\(path) is not valid JSON: \($0)")
+    }
     guard list["name"]?.string != nil else {
-      throw HostFailure(
+      throw HostOperationError(
         "the CNI configuration \(path) does not specify a network name: set \"name\"")
     }
     var capabilityArguments = JSONObject()
@@ -90,10 +92,10 @@ public struct CNIChain: Equatable, Sendable {
       settings.families.map { [["subnet": .string("\($0.podRange)")]] })
     if !ports.isEmpty { capabilityArguments["portMappings"] = .array(ports.map(\.json)) }
     let entries = list["plugins"]?.array ?? [list]
-    guard !entries.isEmpty else { throw HostFailure("\(path) does not list any plugins") }
+    guard !entries.isEmpty else { throw HostOperationError("\(path) does not list any plugins") }
     guard ports.isEmpty || entries.contains(where: { $0["capabilities"]?["portMappings"] == true })
     else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot set up hostPort: no plugin in \(path) has the portMappings capability; add "
           + "the portmap plugin")
     }
@@ -102,9 +104,9 @@ public struct CNIChain: Equatable, Sendable {
     }
     disablesCheck = list["disableCheck"] == true || list["disableCheck"] == "true"
     disablesGC = list["disableGC"] == true || list["disableGC"] == "true"
-    plugins = try entries.enumerated().map { index, entry throws(HostFailure) in
+    plugins = try entries.enumerated().map { index, entry throws(HostOperationError) in
       guard var plugin = Plugin(entry) else {
-        throw HostFailure(
+        throw HostOperationError(
           "\(path): the \"type\" field of plugin \(index + 1) must be a program name without a path"
         )
       }

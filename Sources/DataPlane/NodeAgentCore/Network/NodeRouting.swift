@@ -38,7 +38,7 @@ public struct NodeRouting: Hashable, Sendable {
     let (family, ip) = (range.family, range.family.nftName)
     let outside = (settings.families.map(\.clusterRange) + settings.unmasqueradedRanges)
       .filter { $0.family == family }.map { "\(ip) daddr != \($0)" }.joined(separator: " ")
-    let encryption = dropUnencryptedChains(
+    let encryption = chainsDroppingUnencryptedTraffic(
       settings, inbound: "iifname \(pods) accept", outbound: "oifname \(pods) accept")
     return NFTScript.replaceTableScript(
       table, family,
@@ -72,12 +72,12 @@ public struct NodeRouting: Hashable, Sendable {
 
   /// Returns the `nft -f` script for a node that uses WireGuard with CNI plugins. The names of the
   /// plugins' devices are unknown, so routes identify the devices of this node's pods.
-  public func pluginEncryptionRules(_ settings: NetworkSettings) -> String {
+  public func pluginEncryptionScript(_ settings: NetworkSettings) -> String {
     let ip = range.family.nftName
     let neighborDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n  "
     return NFTScript.replaceTableScript(
       table, range.family,
-      with: dropUnencryptedChains(
+      with: chainsDroppingUnencryptedTraffic(
         settings,
         inbound: (range.family == .v6 ? neighborDiscovery : "")
           + "\(ip) saddr \(range) fib saddr . iif oif exists accept",
@@ -87,7 +87,9 @@ public struct NodeRouting: Hashable, Sendable {
   /// Returns chains that drop unencrypted pod traffic from and to other hosts. They apply even
   /// before the proxy has added its routes, and if another route takes precedence. `inbound` and
   /// `outbound` are rules that accept the traffic of this node's pods.
-  private func dropUnencryptedChains(_ settings: NetworkSettings, inbound: String, outbound: String)
+  private func chainsDroppingUnencryptedTraffic(
+    _ settings: NetworkSettings, inbound: String, outbound: String
+  )
     -> String
   {
     let ip = range.family.nftName

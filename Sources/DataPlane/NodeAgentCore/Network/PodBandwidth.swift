@@ -28,12 +28,12 @@ public struct PodBandwidth: Hashable, Sendable {
   }
 
   /// Returns the argument of the CNI capability `bandwidth`, or nil if the pod has no limits.
-  func capabilityArgument() throws(HostFailure) -> JSONValue? {
+  func capabilityArgument() throws(HostOperationError) -> JSONValue? {
     var argument = JSONObject()
     for direction in Self.directions {
       guard let text = values[direction] else { continue }
       guard let rate = Quantity(text)?.value, Self.bitsPerSecond.contains(rate) else {
-        throw HostFailure(
+        throw HostOperationError(
           "invalid annotation \(Self.annotationKey(direction)): specify bits per second between 1k "
             + "and 1P, such as 10M")
       }

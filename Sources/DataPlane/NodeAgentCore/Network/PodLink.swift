@@ -92,10 +92,10 @@ public struct PodLink: Equatable, Sendable {
   }
 
   /// Throws if a port's `hostIP` is not an address in one of the pod's IP families.
-  public func checkHostPortAddresses(for families: [IPFamily]) throws(HostFailure) {
+  public func checkHostPortAddresses(for families: [IPFamily]) throws(HostOperationError) {
     for port in ports where families.allSatisfy({ Self.nftMatchExpression(port, $0) == nil }) {
       let familyNames = families.map(\.description).joined(separator: " or ")
-      throw HostFailure(
+      throw HostOperationError(
         "cannot open host port \(port.hostPort): its hostIP \(port.hostAddress) is not a "
           + "valid \(familyNames) address")
     }

@@ -23,11 +23,11 @@ public struct PrivateAddressRequest: Hashable, Sendable {
       annotations[key]?.split(byte: " ") ?? []
     }
     let reserved = Set(
-      annotationEntries(ContainerControl.reservedAddressesAnnotation).compactMap {
+      annotationEntries(DockerCompatibility.reservedAddressesAnnotation).compactMap {
         IPAddress(String($0))
       })
     var all: [PrivateAddressRequest] = []
-    for entry in annotationEntries(ContainerControl.privateAddressesAnnotation) {
+    for entry in annotationEntries(DockerCompatibility.privateAddressesAnnotation) {
       guard all.count < countMax, let (text, suffix) = entry.split(atFirst: "/"),
         let address = IPAddress(String(text)), let length = UInt8(suffix),
         (1..<address.family.addressBits).contains(length),
@@ -35,7 +35,7 @@ public struct PrivateAddressRequest: Hashable, Sendable {
         !all.contains(where: { $0.subnet.overlaps(subnet) })
       else {
         throw .invalid(
-          field: "metadata.annotations[\(ContainerControl.privateAddressesAnnotation)]",
+          field: "metadata.annotations[\(DockerCompatibility.privateAddressesAnnotation)]",
           expected: "up to \(countMax) addresses in different subnets, such as 172.20.0.2/24")
       }
       all.append(

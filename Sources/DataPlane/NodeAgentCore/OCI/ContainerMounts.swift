@@ -102,9 +102,10 @@ extension BindMount.Propagation {
   }
 }
 
-private func pathComponents(_ path: String) -> [ExactString] {
+private func pathComponents(_ path: String) -> [ByteComparedString] {
   // Splits bytes, not characters, for speed: each mount is compared with every other.
-  path.utf8.split(separator: UInt8(ascii: "/")).map { ExactString(String(Substring($0))) }.filter {
-    $0 != "."
-  }
+  path.utf8.split(separator: UInt8(ascii: "/")).map { ByteComparedString(String(Substring($0))) }
+    .filter {
+      $0 != "."
+    }
 }

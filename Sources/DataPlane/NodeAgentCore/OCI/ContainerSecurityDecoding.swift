@@ -76,7 +76,7 @@ extension ContainerSecurityContext {
     // Image builds need mounts, which the default profile denies. They run in a user namespace.
     let isExempt = isPrivileged || seccomp == .localhost(SeccompProfile.buildsName)
     if !isSpecified, !isExempt, modules.hasDefaultProfile { appArmor = .runtimeDefault }
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       if let name = try modules.resolveAppArmorProfile(for: self) { appArmor = .localhost(name) }
     } catch {
       throw .unavailable(error.message)

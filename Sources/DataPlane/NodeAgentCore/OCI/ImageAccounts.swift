@@ -25,7 +25,8 @@ public struct ImageAccounts: Sendable {
   }
 
   /// Resolves the user from the security context, or else from the image's `user[:group]`.
-  func resolveUser(for security: ContainerSecurityContext, imageUser: String) throws(HostFailure)
+  func resolveUser(for security: ContainerSecurityContext, imageUser: String)
+    throws(HostOperationError)
     -> ContainerUser
   {
     let requested = security.user.map { "\($0)" } ?? imageUser
@@ -34,7 +35,7 @@ public struct ImageAccounts: Sendable {
     // A numeric user is never looked up by name, or an image could map "1000" to root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }
     guard let id = number ?? entry?.id else {
-      throw HostFailure(
+      throw HostOperationError(
         "the image runs as user \"\(parts[0])\", which is not in the image's /etc/passwd: "
           + "set securityContext.runAsUser")
     }
@@ -42,7 +43,7 @@ public struct ImageAccounts: Sendable {
     if security.group == nil, parts.count > 1, !parts[1].isEmpty {
       guard let named = Self.parseID(parts[1]) ?? groups.first(where: { $0.name == parts[1] })?.id
       else {
-        throw HostFailure(
+        throw HostOperationError(
           "the image runs as group \"\(parts[1])\", which is not in the image's /etc/group: "
             + "set securityContext.runAsGroup")
       }
@@ -55,9 +56,10 @@ public struct ImageAccounts: Sendable {
     return ContainerUser(id: id, group: group, groups: all.sorted())
   }
 
-  func groupID(named name: String) throws(HostFailure) -> UInt32 {
+  func groupID(named name: String) throws(HostOperationError) -> UInt32 {
     guard let group = groups.first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
-      throw HostFailure("the image's /etc/group has no group \"\(name)\": use the group's number")
+      throw HostOperationError(
+        "the image's /etc/group has no group \"\(name)\": use the group's number")
     }
     return group.id
   }

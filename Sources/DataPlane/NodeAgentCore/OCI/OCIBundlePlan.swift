@@ -37,12 +37,12 @@ public struct OCIBundlePlan: Sendable {
       else { return nil }
       return "/" + parts.joined(separator: "/")
     }
-    return Set(paths.map { ExactString($0) }).sorted().map(\.string)
+    return Set(paths.map { ByteComparedString($0) }).sorted().map(\.string)
   }
 
   /// Returns the process settings. Throws if the user is not in the image, or if the host cannot
   /// enforce the container's confinement.
-  public func makeContainerProcess() throws(HostFailure) -> ContainerProcessSettings {
+  public func makeContainerProcess() throws(HostOperationError) -> ContainerProcessSettings {
     let security = container.security
     var user = try accounts.resolveUser(for: security, imageUser: container.image.user)
     // CDI ignores the group 0.
@@ -52,7 +52,7 @@ public struct OCIBundlePlan: Sendable {
     }
     user.groups = Set(user.groups + added).sorted()
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
-      throw HostFailure(
+      throw HostOperationError(
         "user and group IDs must be below \(count) when hostUsers is false, "
           + "but the container uses \(id)")
     }
@@ -64,7 +64,8 @@ public struct OCIBundlePlan: Sendable {
       let missing =
         sandbox.users == nil
         ? "hostUsers: false in the pod spec" : "SETUID in securityContext.capabilities.add"
-      throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
+      throw HostOperationError(
+        "the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
     }
     let defaults = [
       EnvironmentVariable("PATH", ContainerTemplate.searchPath),

@@ -4,7 +4,7 @@ public import ImageStoreCore
 public struct OCIContainer: Hashable, Sendable {
   /// The image as specified in the pod.
   public var imageName: String
-  public var image: LocalImage
+  public var image: UnpackedImage
   /// The `Sandbox.id` that the container belongs to. Init containers run again in a new sandbox.
   public var sandboxID = ""
   /// The OCI runtime, as an absolute path or as a name to find in PATH.
@@ -14,7 +14,7 @@ public struct OCIContainer: Hashable, Sendable {
   /// The block volumes. Each target is the path of the device file.
   public var blockDevices: [VolumeMount] = []
   public var edits = ContainerEdits()
-  public var options = ContainerOptions()
+  public var options = ContainerAnnotationOptions()
   /// The limit in bytes for each size of huge pages.
   public var hugePages: [Int64: Int64] = [:]
   /// The only field that may change while an attempt runs.
@@ -31,7 +31,7 @@ public struct OCIContainer: Hashable, Sendable {
   /// The container whose processes an ephemeral container sees; empty for none.
   public var target = ""
 
-  public init(imageName: String, image: LocalImage) {
+  public init(imageName: String, image: UnpackedImage) {
     self.imageName = imageName
     self.image = image
   }

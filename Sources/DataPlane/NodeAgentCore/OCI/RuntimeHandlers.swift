@@ -32,7 +32,7 @@ public struct RuntimeHandlers: Hashable, Sendable {
   }
 
   /// An empty name selects the default handler.
-  func program(of handler: String) throws(PodError) -> String {
+  func runtimeExecutable(of handler: String) throws(PodError) -> String {
     if handler.isEmpty { return defaultProgram }
     guard let program = programs[handler] else {
       throw .unavailable(

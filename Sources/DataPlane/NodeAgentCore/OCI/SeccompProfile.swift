@@ -7,13 +7,13 @@ public struct SeccompProfile: Sendable {
   var members: JSONObject
 
   /// `path` is used only in error messages.
-  public init(_ bytes: Bytes, path: String) throws(HostFailure) {
+  public init(_ bytes: Bytes, path: String) throws(HostOperationError) {
     let value = try JSONValue(parsing: bytes) {
-      HostFailure("the seccomp profile \(path) is not valid JSON: \($0)")
+      HostOperationError("the seccomp profile \(path) is not valid JSON: \($0)")
     }
     // runc would treat a profile without a default action as no profile.
     guard let members = value.object, members["defaultAction"]?.string?.isEmpty == false else {
-      throw HostFailure("the seccomp profile \(path) has no defaultAction")
+      throw HostOperationError("the seccomp profile \(path) has no defaultAction")
     }
     self.members = members
   }

@@ -14,10 +14,11 @@ public struct SecurityModules: Equatable, Sendable {
 
   /// Returns the AppArmor profile to run under, and rejects labels that this host cannot enforce.
   /// SELinux options have no effect unless SELinux is in enforcing mode.
-  func resolveAppArmorProfile(for security: ContainerSecurityContext) throws(HostFailure) -> String?
+  func resolveAppArmorProfile(for security: ContainerSecurityContext) throws(HostOperationError)
+    -> String?
   {
     if security.hasSELinuxOptions, enforcesSELinux {
-      throw HostFailure(
+      throw HostOperationError(
         "securityContext.seLinuxOptions is not supported on a node where SELinux is enforcing, "
           + "because Keelson does not set SELinux labels; remove the field or use the type spc_t")
     }
@@ -26,10 +27,10 @@ public struct SecurityModules: Equatable, Sendable {
     case (.localhost(let name), true): return name
     case (.runtimeDefault, true):
       guard let defaultProfileFailure else { return AppArmorProfile.name }
-      throw HostFailure(
+      throw HostOperationError(
         "Cannot enforce AppArmor: the default profile is not loaded: \(defaultProfileFailure)")
     case (_, false):
-      throw HostFailure(
+      throw HostOperationError(
         "Cannot enforce AppArmor: AppArmor is not enabled on the host "
           + "(securityContext.appArmorProfile)")
     }

@@ -23,19 +23,19 @@ public struct CSIDriver: Hashable, Sendable {
 
   public init(
     name: String, socket: String, info: PluginMessage, capabilities: PluginMessage
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     (self.name, self.socket, nodeID, volumesMax) = (
       name, socket, info.stringField(1), info.int64Field(2)
     )
     topology = try info.messageField(3).stringMapField(1)
-    let types = try capabilities.repeatedMessageField(1).map { entry throws(HostFailure) in
+    let types = try capabilities.repeatedMessageField(1).map { entry throws(HostOperationError) in
       try entry.messageField(1).int64Field(1)
     }
     self.capabilities = Set(types.compactMap(Capability.init))
     guard NodeStoreKeys.isValidNodeName(name.lowercased()), name.utf8.count <= 63 else {
-      throw HostFailure("invalid CSI driver name \"\(name)\"")
+      throw HostOperationError("invalid CSI driver name \"\(name)\"")
     }
-    guard !nodeID.isEmpty else { throw HostFailure("NodeGetInfo returned no node ID") }
+    guard !nodeID.isEmpty else { throw HostOperationError("NodeGetInfo returned no node ID") }
   }
 
   public func has(_ capability: Capability) -> Bool { capabilities.contains(capability) }
@@ -75,7 +75,7 @@ public struct CSIDriver: Hashable, Sendable {
     tokens: [PodTokenRequest: IssuedToken]
   ) -> PluginCall {
     var (context, secrets) = (volume.context, secrets)
-    for (key, value) in volume.tokenEntry(for: tokens) {
+    for (key, value) in volume.serviceAccountTokensEntry(for: tokens) {
       if volume.sendsTokensAsSecrets { secrets[key] = value } else { context[key] = value }
     }
     return Self.makeNodeCall(
@@ -150,7 +150,7 @@ public struct CSIDriver: Hashable, Sendable {
 
 extension VolumeStats {
   /// Reads a csi.v1.NodeGetVolumeStatsResponse. Returns nil if it has no usage in bytes.
-  public init?(_ response: PluginMessage) throws(HostFailure) {
+  public init?(_ response: PluginMessage) throws(HostOperationError) {
     let usage = try response.repeatedMessageField(1)
     func usageAmounts(unit: Int64) -> UsageAmounts? {
       usage.first { $0.int64Field(4) == unit }.map {

@@ -25,7 +25,8 @@ public struct DRADriver: Sendable {
   }
 
   /// Reads the response to `prepareCall`, and returns the CDI devices that a container gets.
-  public func cdiDevices(in response: PluginMessage, for use: ContainerClaimUse) throws(HostFailure)
+  public func cdiDevices(in response: PluginMessage, for use: ContainerClaimUse)
+    throws(HostOperationError)
     -> [String]
   {
     try claimResult(in: response, for: use.claim, errorField: 2, "prepare").repeatedMessageField(1)
@@ -35,7 +36,7 @@ public struct DRADriver: Sendable {
   }
 
   public func checkUnprepared(_ response: PluginMessage, _ claim: PodResourceClaimAllocation)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     _ = try claimResult(in: response, for: claim, errorField: 1, "unprepare")
   }
@@ -59,12 +60,12 @@ public struct DRADriver: Sendable {
   private func claimResult(
     in response: PluginMessage, for claim: PodResourceClaimAllocation, errorField: UInt32,
     _ verb: String
-  ) throws(HostFailure) -> PluginMessage {
+  ) throws(HostOperationError) -> PluginMessage {
     let result = try response.repeatedMessageField(1).first { $0.stringField(1) == claim.uid }?
       .messageField(2)
     let error = result?.stringField(errorField) ?? "the response does not mention the claim"
     guard let result, error.isEmpty else {
-      throw HostFailure(
+      throw HostOperationError(
         "the driver \(name) failed to \(verb) the ResourceClaim \(claim.name): \(error.truncated(bytesMax: 1024))"
       )
     }

@@ -20,9 +20,9 @@ public struct PluginInfo: Equatable, Sendable {
     method: "pluginregistration.Registration/GetInfo", timeout: .seconds(5))
 
   /// Reads the response to `call`. Throws for a plugin that the node cannot use.
-  public init(_ response: PluginMessage) throws(HostFailure) {
+  public init(_ response: PluginMessage) throws(HostOperationError) {
     guard let kind = Kind(rawValue: response.stringField(1)) else {
-      throw HostFailure("the plugin type \"\(response.stringField(1))\" is not supported")
+      throw HostOperationError("the plugin type \"\(response.stringField(1))\" is not supported")
     }
     (self.kind, name, endpoint) = (kind, response.stringField(2), response.stringField(3))
     let versions = response.repeatedStringField(4)
@@ -33,13 +33,13 @@ public struct PluginInfo: Equatable, Sendable {
       case .dra: DRADriver.versions.first(where: versions.contains)
       }
     guard let version else {
-      throw HostFailure(
+      throw HostOperationError(
         "none of the plugin's API versions is supported: \(versions.joined(separator: ", "))")
     }
     self.version = version
   }
 
-  public static func registrationStatusCall(of failure: HostFailure?) -> PluginCall {
+  public static func registrationStatusCall(of failure: HostOperationError?) -> PluginCall {
     PluginCall(
       method: "pluginregistration.Registration/NotifyRegistrationStatus",
       request: PluginMessage([1: .flag(failure == nil), 2: .string(failure?.message ?? "")]),

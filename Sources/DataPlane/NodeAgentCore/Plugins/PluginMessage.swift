@@ -35,7 +35,7 @@ public struct PluginMessage: Sendable {
     }
   }
 
-  public init(decoding bytes: Bytes) throws(HostFailure) {
+  public init(decoding bytes: Bytes) throws(HostOperationError) {
     var reader = ProtobufReader(bytes)
     do throws(ProtobufError) {
       while let field = try reader.nextField() {
@@ -46,7 +46,7 @@ public struct PluginMessage: Sendable {
         }
       }
     } catch {
-      throw HostFailure("the plugin sent an invalid message: \(error)")
+      throw HostOperationError("the plugin sent an invalid message: \(error)")
     }
   }
 
@@ -67,16 +67,16 @@ public struct PluginMessage: Sendable {
 
   func repeatedStringField(_ field: UInt32) -> [String] { (lists[field] ?? []).map(\.text) }
 
-  func repeatedMessageField(_ field: UInt32) throws(HostFailure) -> [PluginMessage] {
+  func repeatedMessageField(_ field: UInt32) throws(HostOperationError) -> [PluginMessage] {
     try (lists[field] ?? []).map(PluginMessage.init(decoding:))
   }
 
   /// Returns an empty message for a field that is absent.
-  func messageField(_ field: UInt32) throws(HostFailure) -> PluginMessage {
+  func messageField(_ field: UInt32) throws(HostOperationError) -> PluginMessage {
     try repeatedMessageField(field).last ?? PluginMessage()
   }
 
-  func stringMapField(_ field: UInt32) throws(HostFailure) -> [String: String] {
+  func stringMapField(_ field: UInt32) throws(HostOperationError) -> [String: String] {
     try repeatedMessageField(field).reduce(into: [:]) { $0[$1.stringField(1)] = $1.stringField(2) }
   }
 }

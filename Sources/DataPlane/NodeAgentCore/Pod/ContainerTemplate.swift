@@ -62,7 +62,7 @@ struct ContainerTemplate: Sendable {
   /// Builds the spec for one attempt. Throws if a setting is unsupported, or refers to something
   /// that does not exist yet.
   func makeContainerSpec(
-    image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: ContainerPodSetup,
+    image: UnpackedImage, edits: ContainerEdits = ContainerEdits(), in setup: OCIPodConfiguration,
     decodingContext: PodDecodingContext
   ) throws(PodError) -> ContainerSpec {
     try SupportedContainerFields.checkSupported(container: reader)
@@ -81,13 +81,13 @@ struct ContainerTemplate: Sendable {
     // overrides it, and `runAsNonRoot` still applies.
     image.user = fields.pod.metadata.annotations[Self.userAnnotation] ?? image.user
     var oci = try ociContainer(image: image, pod: fields.pod.specReader)
-    oci.runtime = try decodingContext.runtimeHandlers.program(
+    oci.runtime = try decodingContext.runtimeHandlers.runtimeExecutable(
       of: RuntimeClass.handler(of: fields.pod))
     oci.mounts = try setup.volumes.volumeMounts(of: reader, environment: &expansion)
     oci.blockDevices = try setup.volumes.blockDeviceMounts(of: reader)
     (oci.edits, oci.hugePages) = (edits, HugePages.limitsByPageSize(in: container.resources))
     oci.edits.append(ContainerEdits(deviceVolumesOf: container, in: fields.pod.spec))
-    oci.options = try ContainerOptions(of: fields.pod.metadata)
+    oci.options = try ContainerAnnotationOptions(of: fields.pod.metadata)
     // Persistent files would bypass the pod's storage limit, and be owned by the IDs of one user
     // namespace.
     if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
@@ -116,7 +116,7 @@ struct ContainerTemplate: Sendable {
 
   /// `command` replaces the image's entrypoint and arguments; `args` replaces only the arguments.
   private func resolveCommandLine(
-    image: LocalImage, variables: inout VariableExpansion
+    image: UnpackedImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
     let command = try variables.expand(
       all: reader["command"].textList(), field: reader.path + ".command")
@@ -131,7 +131,7 @@ struct ContainerTemplate: Sendable {
     return arguments
   }
 
-  private func ociContainer(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
+  private func ociContainer(image: UnpackedImage, pod: PodReader) throws(PodError) -> OCIContainer {
     var oci = OCIContainer(imageName: imageName, image: image)
     oci.security = try ContainerSecurityContext(reader, pod: pod)
     if let violation = oci.security.nonRootViolation(imageUser: image.user) {

@@ -22,7 +22,7 @@ public struct EnvironmentVariable: Hashable, Sendable {
 extension [EnvironmentVariable] {
   /// The variables with each name only once, at its first position and with its last value.
   public var deduplicated: [EnvironmentVariable] {
-    var last = Dictionary(map { (ExactString($0.name), $0) }) { _, later in later }
-    return compactMap { last.removeValue(forKey: ExactString($0.name)) }
+    var last = Dictionary(map { (ByteComparedString($0.name), $0) }) { _, later in later }
+    return compactMap { last.removeValue(forKey: ByteComparedString($0.name)) }
   }
 }

@@ -13,7 +13,7 @@ public struct Pod: Equatable, Sendable {
   /// Added to a running pod for debugging. Each runs once and does not affect the pod's phase.
   public var ephemeralContainers: [ContainerSpec] = []
   /// Nil for a pod that runs as host processes.
-  var setup: ContainerPodSetup?
+  var setup: OCIPodConfiguration?
   /// The QoS class for OOM scores if `setup` does not determine it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
   var oomOverride: PodResources.QoSClass?
@@ -24,7 +24,7 @@ public struct Pod: Equatable, Sendable {
   public var restartPolicy: RestartPolicy
   /// The maximum time that the pod may be active; nil for no limit.
   public var activeDeadlineSeconds: Int?
-  /// The value of `ContainerControl.stopAnnotation`. No container runs while it is set.
+  /// The value of `DockerCompatibility.stopAnnotation`. No container runs while it is set.
   var stopGraceSeconds: Int?
   /// The time from SIGTERM to SIGKILL.
   public var gracePeriodSeconds: Int

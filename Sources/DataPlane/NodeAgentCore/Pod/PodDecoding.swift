@@ -98,14 +98,14 @@ extension Pod {
     traits = containers.traits
     oomOverride = Self.oomQoSClassOverride(spec, runtime: decodingContext.runtime)
     pidsMax = decodingContext.podPIDsMax
-    let stop = pod.metadata.annotations[ContainerControl.stopAnnotation]
+    let stop = pod.metadata.annotations[DockerCompatibility.stopAnnotation]
     stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
     activeDeadlineSeconds = try decodingContext.decodeOrSkip(
       isStarted: decodingContext.isAdopted, otherwise: nil
     ) { () throws(PodError) in try spec["activeDeadlineSeconds"].readSeconds() }
     if decodingContext.runtime == .containers {
-      setup = try ContainerPodSetup(
-        decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod,
+      setup = try OCIPodConfiguration(
+        decodingContext.isHollow ? OCIPodConfiguration.strippedForHollowNode(pod) : pod,
         name: apiName, clusterDomain: decodingContext.clusterDomain)
     }
     guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }

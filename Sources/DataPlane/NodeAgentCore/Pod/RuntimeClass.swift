@@ -12,19 +12,22 @@ public enum RuntimeClass: String, Sendable {
   static func chosen(by pod: CoreV1.Pod) -> RuntimeClass? {
     switch handler(of: pod) {
     case "process": .process
-    case "": pod.spec.containers.map(\.image).contains(where: isHostImage) ? .process : nil
+    case "": pod.spec.containers.map(\.image).contains(where: isHostProcessImage) ? .process : nil
     default: .containers
     }
   }
 
-  private static func isHostImage(_ image: String) -> Bool { image.isEmpty || image == "none" }
+  private static func isHostProcessImage(_ image: String) -> Bool {
+    image.isEmpty || image == "none"
+  }
 
   /// Throws if the image `none` of one container would make another one, such as an injected
   /// sidecar, run on the host instead of in its image.
   static func checkImages(ofHostProcess pod: CoreV1.Pod) throws(PodError) {
     let spec = pod.spec
     let images = spec.initContainers.map(\.image) + spec.containers.map(\.image)
-    guard handler(of: pod).isEmpty, let image = images.first(where: { !isHostImage($0) }) else {
+    guard handler(of: pod).isEmpty, let image = images.first(where: { !isHostProcessImage($0) })
+    else {
       return
     }
     throw .invalid(
@@ -38,7 +41,7 @@ public enum RuntimeClass: String, Sendable {
     pod.json["runtimeHandler"]?.string ?? pod.spec.runtimeClassName ?? ""
   }
 
-  static func checkHostProcess(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
+  static func checkHostProcessAllowed(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
     throws(PodError)
   {
     guard decodingContext.allowsHostProcesses else {

@@ -41,12 +41,12 @@ public struct NodeAccessReview: Equatable, Sendable {
   }
 
   /// Throws if the response does not contain a decision.
-  public func parseResult(status code: Int, body: Bytes) throws(HostFailure) -> Result {
+  public func parseResult(status code: Int, body: Bytes) throws(HostOperationError) -> Result {
     guard let response = try? JSONValue(parsing: body) else {
-      throw HostFailure("the API server returned status \(code) with invalid JSON")
+      throw HostOperationError("the API server returned status \(code) with invalid JSON")
     }
     guard (200...299).contains(code), let status = response["status"]?.object else {
-      throw HostFailure(
+      throw HostOperationError(
         "the API server returned status \(code): \(response["message"]?.string ?? "no result")")
     }
     guard isTokenReview else { return Result(kind: status["allowed"] == true ? .allowed : .denied) }

@@ -4,7 +4,7 @@ import Objects
 
 /// A snapshot of the node's pods, for the kubelet's `/pods` and `/runningpods`.
 public struct PodListing: Sendable {
-  fileprivate let pods: [(desired: Bytes, report: PodReport)]
+  fileprivate let pods: [(desired: Bytes, report: PodStatusReport)]
 
   /// The core/v1 PodList of all pods. This parses every spec, so call it on a worker thread.
   public var json: JSONValue { Self.makePodList(pods.map(Self.makePodJSON)) }
@@ -24,7 +24,7 @@ public struct PodListing: Sendable {
     ["kind": "PodList", "apiVersion": "v1", "metadata": [:], "items": .array(items)]
   }
 
-  private static func makePodJSON(spec: Bytes, report: PodReport) -> JSONValue {
+  private static func makePodJSON(spec: Bytes, report: PodStatusReport) -> JSONValue {
     // If the spec is invalid JSON, the status reports that.
     let desired = CoreV1.Pod(value: try? JSONValue(parsing: spec))
     var (metadata, status) = (desired.metadata, report.status.view)

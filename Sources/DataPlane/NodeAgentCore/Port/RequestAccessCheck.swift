@@ -24,7 +24,7 @@ public struct RequestAccessCheck: Sendable {
 
   public enum AccessCheckAction: Equatable, Sendable {
     case allow
-    case reject(AgentPortError)
+    case reject(AgentHTTPError)
     /// Send the review, and pass its result to `handle`.
     case review(NodeAccessReview)
   }
@@ -55,7 +55,7 @@ public struct RequestAccessCheck: Sendable {
     switch state {
     case .allowed: return .allow
     case .unauthenticated(let reason):
-      return .reject(AgentPortError(.unauthorized, "Unauthorized: \(reason)\n"))
+      return .reject(AgentHTTPError(.unauthorized, "Unauthorized: \(reason)\n"))
     case .authenticating(let token): return .review(NodeAccessReview(token: token))
     case .authorizing(let user, let index):
       guard index == permissions.count else {
@@ -64,7 +64,7 @@ public struct RequestAccessCheck: Sendable {
       // The kubelet's message.
       let subresources = permissions.map(\.subresource).joined(separator: " ")
       return .reject(
-        AgentPortError(
+        AgentHTTPError(
           .forbidden,
           "Forbidden (user=\(user["username"]?.string ?? ""), "
             + "verb=\(permissions.first?.verb ?? ""), resource=nodes, "

@@ -40,22 +40,24 @@ struct HostPrerequisites: Sendable {
 
   /// `contents` is nil while the volume contents are unknown.
   mutating func advanceSetup(
-    _ setup: ContainerPodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
+    _ setup: OCIPodConfiguration, contents: VolumeContents?, _ context: inout PrerequisiteContext
   ) {
     // A pod that is needed again first finishes its teardown.
     if isRemoving { return advanceTeardown(&context) }
     phase = .provisioned
-    guard currentStep == nil, context.hasReached(retries.due) else { return }
-    guard let sandbox else { return start(.createSandbox(setup.sandbox), &context) }
-    guard addresses != nil else { return start(.attachNetwork(setup.sandbox, sandbox), &context) }
+    guard currentStep == nil, context.isDueElseScheduleWakeUp(retries.due) else { return }
+    guard let sandbox else { return startOperation(.createSandbox(setup.sandbox), &context) }
+    guard addresses != nil else {
+      return startOperation(.attachNetwork(setup.sandbox, sandbox), &context)
+    }
     if let contents, contents != volumes {
-      return start(.writeVolumes(contents, sandbox), &context)
+      return startOperation(.writeVolumes(contents, sandbox), &context)
     }
     guard !setup.storage.isEmpty else { return }
     measureAt = measureAt ?? context.now + Self.measureInterval
-    if context.hasReached(measureAt) {
+    if context.isDueElseScheduleWakeUp(measureAt) {
       measureAt = nil
-      start(.measureStorage(setup.storage), &context)
+      startOperation(.measureStorage(setup.storage), &context)
     }
   }
 
@@ -65,12 +67,14 @@ struct HostPrerequisites: Sendable {
       self = HostPrerequisites()
       phase = .removing(HostOperation.ResourceKind.allCases)
     }
-    guard case .removing(let parts) = phase, let part = parts.first, context.hasReached(retries.due)
+    guard case .removing(let parts) = phase, let part = parts.first,
+      context.isDueElseScheduleWakeUp(retries.due)
     else { return }
-    start(.remove(part), &context)
+    startOperation(.remove(part), &context)
   }
 
-  private mutating func start(_ step: HostOperation, _ context: inout PrerequisiteContext) {
+  private mutating func startOperation(_ step: HostOperation, _ context: inout PrerequisiteContext)
+  {
     currentStep = step
     context.commands.append(.host(step))
   }

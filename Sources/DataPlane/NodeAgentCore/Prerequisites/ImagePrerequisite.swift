@@ -11,7 +11,7 @@ struct ImagePrerequisite: Sendable {
   let container: String
   let attempt: Int
   let name: String
-  private(set) var image: LocalImage?
+  private(set) var image: UnpackedImage?
   private(set) var waitingReason: WaitingReason?
   private var pending: (request: ImageRequest, since: Instant)?
   private var retries = RetryState()
@@ -35,14 +35,14 @@ struct ImagePrerequisite: Sendable {
 
   mutating func pullIfNeeded(_ request: ImageRequest, _ context: inout PrerequisiteContext) {
     guard image == nil, pending == nil else { return }
-    if backoffStartsAt != nil, context.hasReached(backoffStartsAt) {
+    if backoffStartsAt != nil, context.isDueElseScheduleWakeUp(backoffStartsAt) {
       backoffStartsAt = nil
       let text = "Back-off pulling image \"\(name)\""
       context.events.append(.normal("BackOff", text, container: container))
       waitingReason = WaitingReason(
         reason: "ImagePullBackOff", message: "\(text): ErrImagePull: \(retries.cause ?? "")")
     }
-    guard context.hasReached(retries.due) else { return }
+    guard context.isDueElseScheduleWakeUp(retries.due) else { return }
     pending = (request, context.now)
     progressReportedAt = nil
     context.commands.append(.image(container: container, request))
@@ -94,7 +94,7 @@ struct ImagePrerequisite: Sendable {
   }
 
   private mutating func setImage(
-    _ image: LocalImage, _ text: String, _ context: inout PrerequisiteContext
+    _ image: UnpackedImage, _ text: String, _ context: inout PrerequisiteContext
   ) {
     self.image = image
     self.image?.labels = ""

@@ -28,12 +28,12 @@ struct MountPrerequisite: Sendable {
   }
 
   mutating func awaitAttachment(of request: MountRequest, _ context: inout PrerequisiteContext) {
-    if context.hasReached(attachmentWarningAt) {
+    if context.isDueElseScheduleWakeUp(attachmentWarningAt) {
       if attachmentWarningAt != nil, let problem = notMountedReason(of: request) {
         context.events.append(.warning("FailedMount", problem))
       }
       attachmentWarningAt = context.now + Self.interval
-      _ = context.hasReached(attachmentWarningAt)
+      _ = context.isDueElseScheduleWakeUp(attachmentWarningAt)
     }
   }
 
@@ -43,12 +43,12 @@ struct MountPrerequisite: Sendable {
     attachmentWarningAt = nil
     let isDue =
       !isMounted || mountedVolumes != request.volumes
-      || request.csi?.republishes == true && context.hasReached(republishAt)
-    if isDue, !isMounting, context.hasReached(retries.due) {
+      || request.csi?.republishes == true && context.isDueElseScheduleWakeUp(republishAt)
+    if isDue, !isMounting, context.isDueElseScheduleWakeUp(retries.due) {
       isMounting = true
       context.commands.append(.mount(request))
     }
-    if isMounted, !isMeasuring, context.hasReached(measureAt) {
+    if isMounted, !isMeasuring, context.isDueElseScheduleWakeUp(measureAt) {
       isMeasuring = true
       context.commands.append(.measure(request))
     }
@@ -58,7 +58,7 @@ struct MountPrerequisite: Sendable {
   mutating func refreshUsage() { measureAt = nil }
 
   mutating func handleMountResult(
-    _ request: MountRequest, _ failure: HostFailure?, _ context: inout PrerequisiteContext
+    _ request: MountRequest, _ failure: HostOperationError?, _ context: inout PrerequisiteContext
   ) {
     isMounting = false
     guard let failure else {

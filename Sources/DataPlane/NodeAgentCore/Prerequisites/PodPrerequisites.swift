@@ -18,14 +18,14 @@ struct PodPrerequisites: Sendable {
   private var tokens: [PodTokenRequest: TokenPrerequisite] = [:]
   /// The NFS and CSI volumes by their mount points.
   private(set) var mounts: [String: (request: MountRequest, state: MountPrerequisite)] = [:]
-  private var devices: [String: AttemptPrerequisite<ContainerEdits>] = [:]
-  private var files: [String: AttemptPrerequisite<VolumeEnvironmentFile.Contents>] = [:]
+  private var devices: [String: ContainerAttemptPrerequisite<ContainerEdits>] = [:]
+  private var files: [String: ContainerAttemptPrerequisite<VolumeEnvironmentFile.Contents>] = [:]
   /// The contents of the volumes, or why they are unavailable; nil if they must be computed again.
   private var contents: Result<VolumeContents, PodError>?
   private var specErrors: [String: WaitingReason] = [:]
 
   /// Must be called when the pod, or one of its ConfigMaps or Secrets, has changed.
-  mutating func invalidate() { contents = nil }
+  mutating func invalidateVolumeContents() { contents = nil }
 
   // MARK: - Pod-level setup
 
@@ -36,7 +36,7 @@ struct PodPrerequisites: Sendable {
   ) {
     for request in requests where !host.isRemoving {
       var state = mounts[request.target]?.state ?? MountPrerequisite()
-      if let attached = request.resolved(by: attachments) {
+      if let attached = request.withAttachmentParameters(by: attachments) {
         state.mountAndMeasureIfDue(attached, &context)
       } else {
         state.awaitAttachment(of: request, &context)
@@ -67,7 +67,7 @@ struct PodPrerequisites: Sendable {
 
   /// `sources` is nil until the pod's ConfigMaps and Secrets have been read.
   mutating func advanceSetup(
-    _ setup: ContainerPodSetup, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
+    _ setup: OCIPodConfiguration, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
     decodingContext: PodDecodingContext, _ context: inout PrerequisiteContext
   ) {
     for request in setup.volumes.tokens {
@@ -77,7 +77,7 @@ struct PodPrerequisites: Sendable {
     let isRefresh = readySandbox(desiredState: desiredState) != nil
     let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &context)
     if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
-      case let texts = writableTokens(isRefresh: isRefresh),
+      case let texts = tokensToWrite(isRefresh: isRefresh),
       isRefresh || defersAPIAccess || texts.count == tokens.count
     {
       do throws(PodError) {
@@ -95,7 +95,7 @@ struct PodPrerequisites: Sendable {
   }
 
   /// Returns the tokens that can be written. A refresh never replaces a token with an empty one.
-  private func writableTokens(isRefresh: Bool) -> [PodTokenRequest: String] {
+  private func tokensToWrite(isRefresh: Bool) -> [PodTokenRequest: String] {
     var texts = tokens.compactMapValues(\.text)
     guard isAPIServerOptional, !isRefresh else { return texts }
     for (request, token) in tokens where request.audience.isEmpty && token.retries.cause != nil {
@@ -109,7 +109,7 @@ struct PodPrerequisites: Sendable {
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
   private mutating func fetchVolumeImages(
-    of setup: ContainerPodSetup, sources: ConfigSourceContents?,
+    of setup: OCIPodConfiguration, sources: ConfigSourceContents?,
     _ context: inout PrerequisiteContext
   ) -> [String: [String]]? {
     let required = setup.volumes.images
@@ -174,23 +174,23 @@ struct PodPrerequisites: Sendable {
 
   /// Allocates the devices for an attempt, and reads its environment files.
   mutating func prepareDevicesAndEnvFiles(
-    _ template: ContainerTemplate, in setup: ContainerPodSetup, attempt: Int,
+    _ template: ContainerTemplate, in setup: OCIPodConfiguration, attempt: Int,
     _ context: inout PrerequisiteContext
   ) {
     let name = template.name
     if let request = setup.deviceRequest(of: template) {
-      devices[name] = AttemptPrerequisite(attempt: attempt, continuing: devices[name])
+      devices[name] = ContainerAttemptPrerequisite(attempt: attempt, continuing: devices[name])
       devices[name]?.requestIfNeeded(.devices(request), &context)
     }
     guard case let required = template.environmentFiles, !required.isEmpty else { return }
-    files[name] = AttemptPrerequisite(attempt: attempt, continuing: files[name])
+    files[name] = ContainerAttemptPrerequisite(attempt: attempt, continuing: files[name])
     files[name]?.requestIfNeeded(.files(container: name, required), &context)
   }
 
   /// Returns the spec of the attempt whose image was requested last. Returns nil until its
   /// prerequisites are ready, or if `waitingReasons` has a reason for it.
   mutating func containerSpec(
-    of template: ContainerTemplate, in setup: ContainerPodSetup,
+    of template: ContainerTemplate, in setup: OCIPodConfiguration,
     decodingContext: PodDecodingContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     var decodingContext = decodingContext
@@ -221,7 +221,7 @@ struct PodPrerequisites: Sendable {
   mutating func handle(_ event: PrerequisiteEvent, _ context: inout PrerequisiteContext) {
     switch event {
     case .host(let result):
-      if case .sandbox = result { invalidate() }
+      if case .sandbox = result { invalidateVolumeContents() }
       host.handle(result, &context)
     case .pulling(let container, let request, let progress):
       images[container]?.handle(progress, of: request, &context)
@@ -238,7 +238,7 @@ struct PodPrerequisites: Sendable {
     case .token(let request, let result):
       tokens[request]?.handle(result, to: request, at: context.moment)
       switch result {
-      case .success: invalidate()
+      case .success: invalidateVolumeContents()
       case .failure(let failure):
         context.events.append(.warning("FailedMount", failure.message))
       }

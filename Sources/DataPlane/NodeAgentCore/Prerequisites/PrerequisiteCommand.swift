@@ -32,12 +32,12 @@ public enum HostOperation: Hashable, Sendable {
   public enum Outcome: Hashable, Sendable {
     case done
     /// The volumes are written, and change signals were sent or failed.
-    case signalled([VolumeChangeSignal.Outcome])
+    case signalled([VolumeChangeSignal.DeliveryResult])
     case sandbox(Sandbox)
     case addresses([String])
     /// The pod exceeds a storage limit. The value is the eviction message.
     case storageLimitExceeded(String)
-    case failed(HostFailure)
+    case failed(HostOperationError)
   }
 }
 
@@ -46,9 +46,9 @@ public indirect enum PrerequisiteEvent: Hashable, Sendable {
   case host(HostOperation.Outcome)
   case pulling(container: String, ImageRequest, PullProgress)
   case image(container: String, ImageRequest, ImageRequestResult)
-  case token(PodTokenRequest, Result<IssuedToken, HostFailure>)
-  case mounted(MountRequest, failure: HostFailure?)
+  case token(PodTokenRequest, Result<IssuedToken, HostOperationError>)
+  case mounted(MountRequest, failure: HostOperationError?)
   case measured(MountRequest, VolumeStats?)
-  case devices(container: String, Result<ContainerEdits, HostFailure>)
-  case files(container: String, Result<VolumeEnvironmentFile.Contents, HostFailure>)
+  case devices(container: String, Result<ContainerEdits, HostOperationError>)
+  case files(container: String, Result<VolumeEnvironmentFile.Contents, HostOperationError>)
 }

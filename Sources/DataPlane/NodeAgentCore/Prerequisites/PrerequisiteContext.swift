@@ -19,7 +19,7 @@ struct PrerequisiteContext {
   }
 
   /// Returns whether `time` is nil or has been reached. If not, schedules a wake-up for that time.
-  mutating func hasReached(_ time: Instant?) -> Bool {
+  mutating func isDueElseScheduleWakeUp(_ time: Instant?) -> Bool {
     guard let time, time > now else { return true }
     wakeTime = min(wakeTime ?? time, time)
     return false

@@ -14,7 +14,7 @@ struct TokenPrerequisite: Sendable {
 
   mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext)
   {
-    guard !isRequested, context.hasReached(retries.due ?? renewAt) else { return }
+    guard !isRequested, context.isDueElseScheduleWakeUp(retries.due ?? renewAt) else { return }
     isRequested = true
     context.commands.append(.token(request))
   }
@@ -22,7 +22,8 @@ struct TokenPrerequisite: Sendable {
   /// Handles a token response. As in the kubelet, a token is renewed after 80% of its lifetime or
   /// after a day. The requested lifetime applies if the API server granted a longer one.
   mutating func handle(
-    _ result: Result<IssuedToken, HostFailure>, to request: PodTokenRequest, at moment: ClockReading
+    _ result: Result<IssuedToken, HostOperationError>, to request: PodTokenRequest,
+    at moment: ClockReading
   ) {
     isRequested = false
     switch result {

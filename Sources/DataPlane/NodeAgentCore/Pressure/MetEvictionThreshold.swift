@@ -6,7 +6,7 @@ struct MetEvictionThreshold: Equatable, Sendable {
   let signal: PressureSignal
   let threshold: Int64
   let available: Int64
-  let disruption: DisruptionSettings
+  let disruption: EvictionTerminationSettings
 
   struct EvictionCandidate {
     let uid: String

@@ -53,7 +53,8 @@ struct PressureTracker: Sendable {
     let disruption =
       key.isHard
       ? .immediate
-      : DisruptionSettings(graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
+      : EvictionTerminationSettings(
+        graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
     metThresholds.append(
       MetEvictionThreshold(
         signal: signal, threshold: threshold, available: resource.available, disruption: disruption)

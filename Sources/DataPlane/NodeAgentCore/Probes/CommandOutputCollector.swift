@@ -15,12 +15,12 @@ public struct CommandOutputCollector: Sendable {
     output += bytes.array.prefix(Self.outputBytesMax - output.count)
   }
 
-  public func exitResult(code: Int32) -> ContainerCallResult {
+  public func exitResult(code: Int32) -> ProbeOrHookResult {
     if code == 0 { return .succeeded }
     return .failed(output.isEmpty ? "command '\(command)' exited with \(code)" : Bytes(output).text)
   }
 
-  public func timeoutResult(after timeout: Duration) -> ContainerCallResult {
+  public func timeoutResult(after timeout: Duration) -> ProbeOrHookResult {
     .failed("command timed out: \"\(command)\" timed out after \(timeout.components.seconds)s")
   }
 }

@@ -20,7 +20,7 @@ struct ContainerHealth: Equatable, Sendable {
   /// Whether the container counts as stable as soon as it is idle. Such a container is inspected
   /// frequently just after its start.
   private let isStableWhenIdle: Bool
-  private var stage = Stage.unknown
+  private var stage = ProcessStage.unknown
   private var nextInspection: Instant?
   private var postStart: HookState
   private var startup: ProbeState?
@@ -38,7 +38,7 @@ struct ContainerHealth: Equatable, Sendable {
   /// A container that ran for less than this time has exited early.
   private static let shortRun = Duration.seconds(5)
 
-  private enum Stage: Equatable, Sendable {
+  private enum ProcessStage: Equatable, Sendable {
     case unknown
     /// The process exists, but has not executed its program yet.
     case paused
@@ -55,7 +55,7 @@ struct ContainerHealth: Equatable, Sendable {
     case failed
   }
 
-  typealias Check = ContainerCall.Purpose
+  typealias Check = ProbeOrHookCall.Purpose
 
   /// `runTime` is how long the container has been running when this agent first sees it.
   init(
@@ -99,7 +99,7 @@ struct ContainerHealth: Equatable, Sendable {
     if postStart == .pending { postStart = .done }
     // The startup probe must have succeeded, or the container would have been stopped by now.
     if let limit = startup?.failureTimeMax, runTime > limit { startup = nil }
-    readiness?.markAdopted()
+    readiness?.markAdoptedFromPreviousAgent()
   }
 
   /// Whether a previous agent started the container, and its startup or readiness is still unknown.
@@ -202,8 +202,8 @@ struct ContainerHealth: Equatable, Sendable {
 
   // MARK: - Handling results
 
-  mutating func handleResult(_ check: Check, _ outcome: ContainerCallResult, now: Instant) {
-    if case .inspected(let stage) = outcome { return handleInspection(at: stage, now: now) }
+  mutating func handleResult(_ check: Check, _ outcome: ProbeOrHookResult, now: Instant) {
+    if case .inspected(let stage) = outcome { return handleProcessInspection(at: stage, now: now) }
     switch check {
     case .inspect, .preStop: break
     case .postStart: postStart = outcome == .succeeded ? .done : .failed
@@ -216,7 +216,7 @@ struct ContainerHealth: Equatable, Sendable {
     }
   }
 
-  private mutating func handleInspection(at activity: ProcessActivity, now: Instant) {
+  private mutating func handleProcessInspection(at activity: ProcessRunState, now: Instant) {
     let soon = now + max(.milliseconds(1), (now - startedAt) / 4)
     defer { if isStableWhenIdle { nextInspection = nextInspection.map { min($0, soon) } } }
     switch activity {

@@ -64,7 +64,7 @@ struct PodHealth: Sendable {
   }
 
   /// Returns the kubelet's event for a container that is being stopped; nil if it is not running.
-  func event(onStopOf name: String) -> EventMessage? {
+  func killingEvent(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
       "Container \(name) failed \($0.name) probe, will be restarted"
@@ -80,7 +80,7 @@ struct PodHealth: Sendable {
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
 
   /// Returns the calls that are due, and marks them as started.
-  mutating func startDueCalls(of target: ProbedPod, now: Instant) -> [ContainerCall] {
+  mutating func startDueCalls(of target: ProbedPod, now: Instant) -> [ProbeOrHookCall] {
     containers.keys.sorted().flatMap { name in
       containers[name]?.isTerminating =
         target.isTerminating || target.desiredState?[name]?.stop != nil
@@ -92,7 +92,7 @@ struct PodHealth: Sendable {
 
   /// Returns the call for a container's preStop hook, or nil if it has already been started.
   mutating func startPreStopCall(_ name: String, of target: ProbedPod, now: Instant)
-    -> ContainerCall?
+    -> ProbeOrHookCall?
   {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
     preStops[name] = PreStopHookState(attempt: attempt, since: now)
@@ -100,8 +100,8 @@ struct PodHealth: Sendable {
   }
 
   private func makeContainerCall(
-    _ name: String, _ purpose: ContainerCall.Purpose, _ target: ProbedPod
-  ) -> ContainerCall? {
+    _ name: String, _ purpose: ProbeOrHookCall.Purpose, _ target: ProbedPod
+  ) -> ProbeOrHookCall? {
     let traits = target.pod.traits[name] ?? ContainerLifecycleSettings()
     guard let health = containers[name], let spec = target.desiredState?[name]?.spec,
       let action = health.action(for: purpose, traits)
@@ -116,13 +116,13 @@ struct PodHealth: Sendable {
       case .liveness: traits.liveness?.timeoutSeconds ?? 1
       case .preStop: max(1, target.pod.gracePeriodSeconds)
       }
-    return ContainerCall(
+    return ProbeOrHookCall(
       uid: target.pod.uid, spec: spec, attempt: health.attempt, process: health.process,
       purpose: purpose, action: action, address: target.address, timeout: .seconds(seconds))
   }
 
   /// Returns an event for a failure that users should see.
-  mutating func handleResult(_ call: ContainerCall, _ outcome: ContainerCallResult, now: Instant)
+  mutating func handleResult(_ call: ProbeOrHookCall, _ outcome: ProbeOrHookResult, now: Instant)
     -> EventMessage?
   {
     let name = call.spec.name

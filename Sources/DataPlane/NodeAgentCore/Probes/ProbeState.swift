@@ -31,14 +31,14 @@ struct ProbeState: Equatable, Sendable {
       + .seconds(probe.periodSeconds + probe.timeoutSeconds) * probe.failureThreshold
   }
 
-  mutating func markAdopted() { isAdopted = true }
+  mutating func markAdoptedFromPreviousAgent() { isAdopted = true }
 
   mutating func assumeSuccess() { result = result ?? true }
 
   mutating func markStarted() { due = nil }
 
   /// With `retriesQuickly`, failures before the first success are retried quickly.
-  mutating func handleResult(_ outcome: ContainerCallResult, retriesQuickly: Bool, now: Instant) {
+  mutating func handleResult(_ outcome: ProbeOrHookResult, retriesQuickly: Bool, now: Instant) {
     let period = Duration.seconds(probe.periodSeconds)
     if case .errored = outcome {
       // An error counts as neither outcome. Pods whose probe command is missing from their image

@@ -3,8 +3,8 @@ public import Objects
 extension Sandbox {
   /// Replaces a namespace, and the files that belong to it, with those of another pod. A PID
   /// namespace belongs to a container, so the caller sets it.
-  public mutating func joinNamespace(_ kind: ContainerControl.Namespace, of owner: Sandbox)
-    throws(HostFailure)
+  public mutating func joinNamespace(_ kind: DockerCompatibility.Namespace, of owner: Sandbox)
+    throws(HostOperationError)
   {
     let belongsToHost =
       switch kind {
@@ -14,7 +14,7 @@ extension Sandbox {
       }
     // Pod Security admission must see every use of the host's namespaces in the pod's spec.
     guard !belongsToHost, users == nil, owner.users == nil else {
-      throw HostFailure(
+      throw HostOperationError(
         "cannot join the \(kind.rawValue) namespace: it belongs to the host, "
           + "or one of the pods has hostUsers: false")
     }

@@ -38,7 +38,7 @@ public struct Sysctl: Hashable, Sendable {
 
   /// Returns the value to write from the host. The kernel interprets group IDs in the writer's user
   /// namespace, which differs from that of a pod with `hostUsers: false`.
-  public func hostValue(users: Sandbox.UserNamespace?) -> String {
+  public func valueWithHostGroupIDs(users: Sandbox.UserNamespace?) -> String {
     guard name == Self.pingGroups, let users else { return value }
     return value.split(whereSeparator: \.isWhitespace).map { field in
       UInt32(field).map { String(users.firstHostID + min($0, users.count - 1)) } ?? String(field)

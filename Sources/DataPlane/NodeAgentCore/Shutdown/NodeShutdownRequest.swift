@@ -41,7 +41,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   }
 
   private static func maxDuration(graceSeconds: Int) -> Duration {
-    .seconds(DisruptionSettings.drainSecondsMax + graceSeconds + teardownSeconds)
+    .seconds(EvictionTerminationSettings.drainSecondsMax + graceSeconds + teardownSeconds)
   }
 
   // MARK: - The kubelet's messages
@@ -53,7 +53,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
     let grace = isCritical ? criticalGraceSeconds : graceSeconds
     return PodFailure(
       reason: "Terminated", message: "Pod was terminated in response to imminent node shutdown.",
-      disruption: DisruptionSettings(graceSecondsMax: grace, drains: drains))
+      disruption: EvictionTerminationSettings(graceSecondsMax: grace, drains: drains))
   }
 
   // MARK: - File encoding

@@ -34,7 +34,8 @@ struct ContainerStatusBuilder {
     }
     if pod.stopGraceSeconds != nil {
       waiting = .waiting(
-        reason: "Stopped", message: "the pod has the annotation \(ContainerControl.stopAnnotation)")
+        reason: "Stopped",
+        message: "the pod has the annotation \(DockerCompatibility.stopAnnotation)")
     }
     var status = status(of: name, restarts: restarts, waiting: waiting)
     if isTerminating, input.observedState?[name] == nil, desired == nil || isStopProcessed(desired)
@@ -48,7 +49,7 @@ struct ContainerStatusBuilder {
       // `keelson compose` creates claims for the reported paths. `/` is always included, to show
       // that the node has responded.
       if let request = desired?.spec.environment.first(where: {
-        $0.name == ContainerControl.inspectVariable
+        $0.name == DockerCompatibility.inspectVariable
       }) {
         if request.value == "2" { status.imageHealthCheck = oci.image.healthCheck }
         status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }

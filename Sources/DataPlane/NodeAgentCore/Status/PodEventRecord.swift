@@ -49,7 +49,7 @@ struct EventMessage: Equatable, Sendable {
 
   func eventRecord(of pod: Pod) -> PodEventRecord {
     let lists = zip(
-      ContainerPodSetup.containerLists,
+      OCIPodConfiguration.containerLists,
       [pod.initContainers, pod.containers, pod.ephemeralContainers])
     let list = lists.first { $0.1.contains { $0.name == container } }?.0
     return PodEventRecord(

@@ -129,7 +129,8 @@ public struct PodStatus: Equatable, Sendable {
     builder.backoff = backoff
     builder.isTerminating = failure != nil
     if case .stop = input.intent { builder.isTerminating = true }
-    let progress = PodProgress(desiredState: input.desiredState, observedState: input.observedState)
+    let progress = PodContainerPhases(
+      desiredState: input.desiredState, observedState: input.observedState)
     builder.isPodFinished = progress.isFinished(pod)
     let initStatuses = pod.initContainers.map {
       builder.status(of: $0.name, in: pod, isInitContainer: true)

@@ -3,7 +3,7 @@ public import JSON
 import Objects
 
 /// The value that the node writes to `/nodes/<node>/actual/pods/<uid>`.
-public struct PodReport: Equatable, Sendable {
+public struct PodStatusReport: Equatable, Sendable {
   public var uid: String
   public var name: String
   public var namespace: String

@@ -48,7 +48,7 @@ struct ChannelProtocol: Hashable, Sendable {
   /// Selects the first supported protocol that the client offers, and returns the response headers.
   static func negotiate(
     _ fields: HeaderFields, for purpose: StreamOperation, sha1: (Bytes) -> Bytes
-  ) throws(AgentPortError) -> (dialect: ChannelProtocol, answer: HeaderFields) {
+  ) throws(AgentHTTPError) -> (dialect: ChannelProtocol, answer: HeaderFields) {
     let supported = if case .command = purpose { commands } else { portForwards }
     if let handshake = WebSocketHandshake(fields) {
       guard !handshake.subprotocols.isEmpty else {
@@ -59,7 +59,7 @@ struct ChannelProtocol: Hashable, Sendable {
       return (selected, handshake.responseFields(subprotocol: name, sha1: sha1))
     }
     guard fields.upgrades.contains("spdy/3.1") else {
-      throw AgentPortError(
+      throw AgentHTTPError(
         .badRequest, "unable to upgrade: expected SPDY/3.1, or WebSocket version 13 with a key")
     }
     let field: Bytes = "x-stream-protocol-version"
@@ -70,11 +70,11 @@ struct ChannelProtocol: Hashable, Sendable {
 
   private static func chooseProtocol(
     _ offers: [String], _ supported: [(name: String, ChannelProtocol)]
-  ) throws(AgentPortError) -> (String, ChannelProtocol) {
+  ) throws(AgentHTTPError) -> (String, ChannelProtocol) {
     for offer in offers {
       if let match = supported.first(where: { $0.name == offer }) { return match }
     }
-    throw AgentPortError(
+    throw AgentHTTPError(
       .forbidden,
       "unable to upgrade: unable to negotiate protocol: "
         + "client supports [\(offers.joined(separator: " "))], "

@@ -96,7 +96,7 @@ struct CommandStreamHandler: SessionStreamHandler {
   {
     switch state {
     case .openingStreams(let pending) where pending.count > Self.pendingBytesMax:
-      finish(
+      finishCommand(
         failedOutcome(
           "the client sent too much input before it opened all of the session's streams"), &actions)
     case .openingStreams(let pending):
@@ -114,11 +114,11 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch event {
     case .received(let bytes):
       do { for frame in try frames.readFrames(bytes) { handle(frame, &actions) } } catch {
-        finish(failedOutcome("invalid response from the pod supervisor: \(error)"), &actions)
+        finishCommand(failedOutcome("invalid response from the pod supervisor: \(error)"), &actions)
       }
     case .unreachable(let reason):
-      finish(failedOutcome("cannot connect to the pod supervisor: \(reason)"), &actions)
-    case .ended, .closed: finish(failedOutcome("the pod supervisor has exited"), &actions)
+      finishCommand(failedOutcome("cannot connect to the pod supervisor: \(reason)"), &actions)
+    case .ended, .closed: finishCommand(failedOutcome("the pod supervisor has exited"), &actions)
     }
   }
 
@@ -129,16 +129,17 @@ struct CommandStreamHandler: SessionStreamHandler {
     case .errors(let bytes): send(bytes, as: .stderr, &actions)
     // Report 0 after an attach. kubectl reads the exit code from the pod, and would treat a nonzero
     // code here as a failed attach.
-    case .exited(let code): finish(.exited(code: request.command.isEmpty ? 0 : code), &actions)
-    case .failed(let reason): finish(failedOutcome(reason), &actions)
+    case .exited(let code):
+      finishCommand(.exited(code: request.command.isEmpty ? 0 : code), &actions)
+    case .failed(let reason): finishCommand(failedOutcome(reason), &actions)
     case .open, .input, .inputEnd, .resize, .kill: break
     }
   }
 
   /// Reports a failure, because over SPDY kubectl treats a connection that closes without a status
   /// as a success.
-  mutating func interrupt(because reason: String, into actions: inout [StreamAction]) {
-    finish(failedOutcome(reason), &actions)
+  mutating func terminateSession(because reason: String, into actions: inout [StreamAction]) {
+    finishCommand(failedOutcome(reason), &actions)
   }
 
   private func failedOutcome(_ reason: String) -> CommandOutcome {
@@ -146,7 +147,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     return .failed("error \(operation) container: \(reason)")
   }
 
-  private mutating func finish(_ outcome: CommandOutcome, _ actions: inout [StreamAction]) {
+  private mutating func finishCommand(_ outcome: CommandOutcome, _ actions: inout [StreamAction]) {
     switch state {
     case .openingStreams: break
     case .running: actions.append(.link(Self.link, .disconnect))

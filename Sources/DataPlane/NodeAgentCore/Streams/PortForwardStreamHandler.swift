@@ -34,7 +34,7 @@ struct PortForwardStreamHandler: SessionStreamHandler {
     }
   }
 
-  mutating func interrupt(because reason: String, into actions: inout [StreamAction]) {
+  mutating func terminateSession(because reason: String, into actions: inout [StreamAction]) {
     actions.append(.client(.finish))
   }
 

@@ -8,7 +8,7 @@ protocol SessionStreamHandler: Sendable {
   mutating func handle(
     _ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction])
   /// Sends the final messages before the server closes the connection.
-  mutating func interrupt(because reason: String, into actions: inout [StreamAction])
+  mutating func terminateSession(because reason: String, into actions: inout [StreamAction])
 }
 
 /// An event on one of the client's streams.

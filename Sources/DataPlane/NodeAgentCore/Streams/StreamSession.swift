@@ -59,7 +59,7 @@ public struct StreamSession: Sendable {
   /// The WebSocket handshake needs `sha1`.
   public init(
     _ purpose: StreamOperation, fields: HeaderFields, sha1: (Bytes) -> Bytes
-  ) throws(AgentPortError) {
+  ) throws(AgentHTTPError) {
     let (streamProtocol, responseHeaders) = try ChannelProtocol.negotiate(
       fields, for: purpose, sha1: sha1)
     self.responseHeaders = responseHeaders
@@ -70,7 +70,7 @@ public struct StreamSession: Sendable {
       handler = PortForwardStreamHandler(fixedPorts: [])
     case .portForward(let ports):
       guard !ports.isEmpty else {
-        throw AgentPortError(.badRequest, "query parameter \"ports\" is required")
+        throw AgentHTTPError(.badRequest, "query parameter \"ports\" is required")
       }
       handler = PortForwardStreamHandler(fixedPorts: ports)
     }
@@ -89,7 +89,7 @@ public struct StreamSession: Sendable {
       for streamEvent in result.events { handler.handle(streamEvent, into: &actions) }
     case .link(let link, let streamEvent): handler.handle(streamEvent, on: link, into: &actions)
     case .interrupted(let reason):
-      handler.interrupt(because: reason, into: &actions)
+      handler.terminateSession(because: reason, into: &actions)
       closeReason = .interrupted
     }
     for action in actions {

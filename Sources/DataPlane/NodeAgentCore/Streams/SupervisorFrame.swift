@@ -95,9 +95,9 @@ public enum SupervisorFrame: Equatable, Sendable {
     case .open:
       let flags = try reader.readBytes(4).array.map { $0 != 0 }
       var request = StreamRequest(
-        container: try reader.readPrefixed().text, hasInput: flags[0], hasOutput: flags[1],
+        container: try reader.readLengthPrefixed().text, hasInput: flags[0], hasOutput: flags[1],
         hasErrors: flags[2], isTerminal: flags[3])
-      while !reader.isAtEnd { request.command.append(try reader.readPrefixed().text) }
+      while !reader.isAtEnd { request.command.append(try reader.readLengthPrefixed().text) }
       self = .open(request)
     case .input: self = .input(payload)
     case .inputEnd: self = .inputEnd

@@ -42,9 +42,9 @@ public struct PodFailure: Hashable, Sendable {
   public var reason: String
   public var message: String
   /// Set if the cause is the node, not the pod.
-  public var disruption: DisruptionSettings?
+  public var disruption: EvictionTerminationSettings?
 
-  public init(reason: String, message: String, disruption: DisruptionSettings? = nil) {
+  public init(reason: String, message: String, disruption: EvictionTerminationSettings? = nil) {
     self.reason = reason
     self.message = message
     self.disruption = disruption
@@ -194,7 +194,7 @@ public struct ContainerExit: Hashable, Sendable {
   /// The run time by the monotonic clock, or 0 if it is unknown.
   public var ranMilliseconds: Int64
   /// Nil if it was not measured.
-  public var resourceUsage: AttemptUsage?
+  public var resourceUsage: ContainerAttemptUsage?
 
   /// The values of Kubernetes' `terminated.reason`.
   public enum Reason: String, Sendable {

@@ -18,7 +18,7 @@ extension OCIContainer {
       "runtime": .string(runtime),
       "blockDevices": blockDevices.isEmpty ? .none : .array(blockDevices.map(\.json)),
       "edits": edits == ContainerEdits() ? .none : edits.json,
-      "options": options == ContainerOptions() ? .none : options.json,
+      "options": options == ContainerAnnotationOptions() ? .none : options.json,
       "sharedMemoryBytes": sharedMemoryBytes == 0 ? .none : .integer(sharedMemoryBytes),
       "hugePages": pages.isEmpty ? .none : .array(pages),
     ])
@@ -27,7 +27,7 @@ extension OCIContainer {
   init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       imageName: try reader["imageName"].string(),
-      image: try LocalImage(reader["image"].requirePresent()))
+      image: try UnpackedImage(reader["image"].requirePresent()))
     sandboxID = try reader["sandbox"].string()
     security = try ContainerSecurityContext(reader["security"].requirePresent())
     mounts = try reader["mounts"].requirePresent().list().map(VolumeMount.init(file:))
@@ -42,7 +42,9 @@ extension OCIContainer {
     if let field = reader.optionalMember("runtime") { runtime = try field.string() }
     blockDevices = try reader["blockDevices"].list().map(VolumeMount.init(file:))
     sharedMemoryBytes = try reader.optionalMember("sharedMemoryBytes")?.integer() ?? 0
-    if let field = reader.optionalMember("options") { options = try ContainerOptions(field) }
+    if let field = reader.optionalMember("options") {
+      options = try ContainerAnnotationOptions(field)
+    }
     edits = try ContainerEdits(reader["edits"])
     for entry in try reader["hugePages"].list() {
       hugePages[try entry["pageBytes"].integer()] = try entry["limitBytes"].integer()
@@ -50,7 +52,7 @@ extension OCIContainer {
   }
 }
 
-extension LocalImage {
+extension UnpackedImage {
   fileprivate var json: JSONValue {
     .objectOmittingNils([
       "id": .string(id), "digestName": .string(digestName), "layers": .strings(layers),

@@ -91,7 +91,7 @@ extension DesiredPodState {
         reason: try reader["reason"].string(), message: try reader["message"].string())
     }
     if let reader = file.optionalMember("disruption") {
-      failure?.disruption = DisruptionSettings(
+      failure?.disruption = EvictionTerminationSettings(
         graceSecondsMax: try reader["graceSeconds"].readGraceSeconds(),
         drains: try reader["drains"].bool())
     }
@@ -247,6 +247,8 @@ extension ContainerExit {
       message: try reader["message"].string(), startedAt: try reader["startedAt"].readTime(),
       finishedAt: try reader["finishedAt"].readTime(),
       ranMilliseconds: try reader["ranMilliseconds"].integer(in: 0...Int64.max))
-    if let part = reader.optionalMember("consumption") { resourceUsage = try AttemptUsage(part) }
+    if let part = reader.optionalMember("consumption") {
+      resourceUsage = try ContainerAttemptUsage(part)
+    }
   }
 }

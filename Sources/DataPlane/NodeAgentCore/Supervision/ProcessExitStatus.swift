@@ -10,7 +10,7 @@ public struct ProcessExitStatus: Hashable, Sendable {
   /// The container's termination message.
   public var message = ""
   /// Nil for a process without a cgroup.
-  public var resourceUsage: AttemptUsage?
+  public var resourceUsage: ContainerAttemptUsage?
 
   public init(code: Int32, signal: Int32 = 0, wasOutOfMemory: Bool = false) {
     self.code = code

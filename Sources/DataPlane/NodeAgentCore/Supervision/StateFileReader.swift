@@ -36,7 +36,7 @@ extension StateFileReader {
   }
 
   func readGraceSeconds() throws(PodFileError) -> Int {
-    min(Int(try readBoundedInteger()), DisruptionSettings.graceSecondsLimit)
+    min(Int(try readBoundedInteger()), EvictionTerminationSettings.graceSecondsLimit)
   }
 
   func readTime() throws(PodFileError) -> WallTime { WallTime(milliseconds: try integer()) }

@@ -13,14 +13,14 @@ struct DesiredVolumeOperations: Sendable {
   private(set) var usable: [String: DesiredVolumeState.MountParameters] = [:]
   /// The CSI volumes that may be staged. One that is no longer desired is released.
   var staged: Set<String> = []
-  private var entries: [String: Entry] = [:]
+  private var entries: [String: TrackedOperation] = [:]
   private var due: [String: Instant] = [:]
   /// The revision of each operation in progress.
   private var inProgress: [String: Int64] = [:]
   /// The volumes whose operations wait for a pod to mount or unmount them.
   private var awaitingRestart: Set<String> = []
 
-  private struct Entry {
+  private struct TrackedOperation {
     let operation: DesiredVolumeState
     /// The revision of the operation; 0 for the release of a volume that is no longer desired.
     let revision: Int64
@@ -35,7 +35,7 @@ struct DesiredVolumeOperations: Sendable {
     _ operation: DesiredVolumeState, for name: String, revision: Int64, now: Instant
   ) {
     guard entries[name]?.revision != revision else { return }
-    entries[name] = Entry(operation: operation, revision: revision)
+    entries[name] = TrackedOperation(operation: operation, revision: revision)
     due[name] = now
     usable[name] = nil
     if case .use(let use) = operation {
@@ -68,7 +68,8 @@ struct DesiredVolumeOperations: Sendable {
   }
 
   /// Returns the revision of the finished operation, or nil if that operation is no longer desired.
-  mutating func finishOperation(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64?
+  mutating func finishOperation(_ name: String, with outcome: VolumeOperationResult, now: Instant)
+    -> Int64?
   {
     guard let revision = inProgress.removeValue(forKey: name), entries[name]?.revision == revision
     else { return nil }

@@ -176,7 +176,7 @@ struct PodVolumeSet: Equatable, Sendable {
       case .external: return .external
       case .pending(let reason): throw .unavailable(reason)
       case .projected(let parts):
-        var files: [ExactString: VolumeContents.File] = [:]
+        var files: [ByteComparedString: VolumeContents.File] = [:]
         for part in parts {
           for (file, bytes) in try part.projectedFiles(
             sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles)
@@ -188,7 +188,7 @@ struct PodVolumeSet: Equatable, Sendable {
                 expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
             }
             let mode = group == nil ? file.mode : file.mode | 0o440
-            files[ExactString(file.path)] = VolumeContents.File(
+            files[ByteComparedString(file.path)] = VolumeContents.File(
               bytes, mode: mode, owner: file.owner)
           }
         }

@@ -14,7 +14,7 @@ public struct VolumeChangeSignal: Hashable, Sendable {
   public static let annotation = "keelson.dev/signal-on-change"
 
   /// The result of a signal that was due, or that can never be sent.
-  public enum Outcome: Hashable, Sendable {
+  public enum DeliveryResult: Hashable, Sendable {
     case sent(VolumeChangeSignal)
     case failed(VolumeChangeSignal, cause: String)
   }
@@ -51,7 +51,7 @@ public struct VolumeChangeSignal: Hashable, Sendable {
   }
 }
 
-extension VolumeChangeSignal.Outcome {
+extension VolumeChangeSignal.DeliveryResult {
   var event: EventMessage {
     switch self {
     case .sent(let request):

@@ -29,7 +29,7 @@ public struct VolumeContents: Hashable, Sendable {
     /// An NFS or CSI volume, which is mounted in a separate step.
     case external
     /// In-memory files that the node keeps up to date, by relative path.
-    case files([ExactString: File])
+    case files([ByteComparedString: File])
   }
 
   public struct File: Hashable, Sendable {

@@ -30,8 +30,8 @@ private struct ProjectionDecoder {
   func readProjections(_ source: PodReader, kind: String) throws(PodError) -> [VolumeFileProjection]
   {
     switch kind {
-    case "configMap": [try readEntriesProjection(source, of: .configMap)]
-    case "secret": [try readEntriesProjection(source, of: .secret)]
+    case "configMap": [try readConfigMapOrSecretProjection(source, of: .configMap)]
+    case "secret": [try readConfigMapOrSecretProjection(source, of: .secret)]
     case "serviceAccountToken": [try readTokenProjection(source)]
     case "downwardAPI":
       try source["items"].list().map { item throws(PodError) in
@@ -41,7 +41,7 @@ private struct ProjectionDecoder {
     }
   }
 
-  private func readEntriesProjection(_ source: PodReader, of kind: Kind) throws(PodError)
+  private func readConfigMapOrSecretProjection(_ source: PodReader, of kind: Kind) throws(PodError)
     -> VolumeFileProjection
   {
     let member = source["secretName"].isPresent ? "secretName" : "name"

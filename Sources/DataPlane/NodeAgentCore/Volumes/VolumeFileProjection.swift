@@ -5,7 +5,7 @@ import Objects
 /// A source of files that the node writes to a volume (core/v1 VolumeProjection). A `configMap`,
 /// `secret` or `downwardAPI` volume is a projected volume with a single source.
 enum VolumeFileProjection: Hashable, Sendable {
-  case entries(SourceEntries)
+  case entries(ConfigMapOrSecretSource)
   /// A field or resource of the pod. `item` is the DownwardAPIVolumeFile at the path `field`.
   case downward(FileInfo, item: JSONValue, field: String)
   case token(FileInfo, PodTokenRequest)
@@ -16,7 +16,7 @@ enum VolumeFileProjection: Hashable, Sendable {
     var owner: UInt32 = 0
   }
 
-  struct SourceEntries: Hashable, Sendable {
+  struct ConfigMapOrSecretSource: Hashable, Sendable {
     let source: ObjectKey
     let isOptional: Bool
     /// If empty, every entry becomes a file that is named after its key, with `mode`.
@@ -52,7 +52,7 @@ enum VolumeFileProjection: Hashable, Sendable {
   }
 }
 
-extension VolumeFileProjection.SourceEntries {
+extension VolumeFileProjection.ConfigMapOrSecretSource {
   /// `values` is nil if the object does not exist.
   fileprivate func projectedFiles(
     _ values: [String: Bytes]?

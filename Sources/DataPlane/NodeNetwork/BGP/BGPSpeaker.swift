@@ -43,7 +43,7 @@ public final class BGPSpeaker {
   func advertiseRoutes() {
     let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
     guard next != desired else { return }
-    if desired == nil { scheduleCheck() }
+    if desired == nil { schedulePeriodicSync() }
     desired = next
     synchronizeBIRD()
   }
@@ -51,17 +51,17 @@ public final class BGPSpeaker {
   /// Stops updating BIRD. It keeps running, and the next proxy process reuses it.
   func close() { isClosed = true }
 
-  private func scheduleCheck() {
+  private func schedulePeriodicSync() {
     _ = loop.schedule(after: Self.checkInterval) { [weak self] in
       self?.synchronizeBIRD()
-      self?.scheduleCheck()
+      self?.schedulePeriodicSync()
     }
   }
 
   private func synchronizeBIRD() {
     guard !isBusy, !isClosed, let configuration = desired else { return }
     isBusy = true
-    loop.offload(to: worker) { [bird] in
+    loop.runInBackground(to: worker) { [bird] in
       var next = bird
       let sessions = next.synchronize(configuration)
       return (next, sessions)

@@ -30,10 +30,10 @@ struct BIRDProcess: Sendable {
     do {
       if (try? sendCommand("show status")) == nil {
         try killAndRemoveFiles()
-        try write(configuration)
+        try writeConfiguration(configuration)
         try start()
       } else if configuration != applied {
-        try write(configuration)
+        try writeConfiguration(configuration)
         _ = try sendCommand("configure")
       }
       applied = configuration
@@ -53,7 +53,7 @@ struct BIRDProcess: Sendable {
     try Files.removeTree(directory)
   }
 
-  private func write(_ configuration: BIRDConfiguration) throws(Errno) {
+  private func writeConfiguration(_ configuration: BIRDConfiguration) throws(Errno) {
     try Files.makeDirectories(directory)
     try Files.replace(configurationFile, with: Bytes(configuration.text))
     try Files.setMode(configurationFile, 0o644)

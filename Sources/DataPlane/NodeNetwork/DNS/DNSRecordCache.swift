@@ -11,7 +11,7 @@ final class DNSRecordCache {
   private let loop: EventLoop
   private let worker: WorkerPool
   private let logger: Logger
-  private let currentIndex: () -> NetworkIndex
+  private let currentIndex: () -> NetworkRecordIndex
   private var phase = CacheWriteState.saved
   private var isOutdated = false
 
@@ -25,7 +25,7 @@ final class DNSRecordCache {
 
   init(
     in directory: String, loop: EventLoop, worker: WorkerPool, logger: Logger,
-    currentIndex: @escaping () -> NetworkIndex
+    currentIndex: @escaping () -> NetworkRecordIndex
   ) {
     path = directory + "/names"
     self.loop = loop
@@ -35,9 +35,9 @@ final class DNSRecordCache {
   }
 
   /// Returns the cached records, or nil if the cache is missing or invalid.
-  func readRecords() -> NetworkIndex? {
+  func readRecords() -> NetworkRecordIndex? {
     do {
-      if let index = NetworkIndex(decoding: try Files.read(path)) { return index }
+      if let index = NetworkRecordIndex(decoding: try Files.read(path)) { return index }
       logger.warn("ignoring the corrupt disk cache of DNS records", ["path": path])
     } catch {
       if error != .notFound { logWarning("failed to read the disk cache of DNS records", error) }
@@ -66,7 +66,7 @@ final class DNSRecordCache {
     phase = isOutdated ? .writing : .saved
     guard isOutdated else { return }
     isOutdated = false
-    loop.offload(to: worker) { [path, index = currentIndex()] in
+    loop.runInBackground(to: worker) { [path, index = currentIndex()] in
       Result { () throws(Errno) in
         try Files.makeDirectories(Files.directory(of: path))
         try Files.replace(path, with: index.encoded())

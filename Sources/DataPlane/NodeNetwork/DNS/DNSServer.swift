@@ -10,7 +10,7 @@ public final class DNSServer {
   private let settings: DNSSettings
   private let loop: EventLoop
   private let logger: Logger
-  private let network: UpstreamNetwork
+  private let network: UpstreamSocketFactory
   private let metrics = DNSMetrics()
   private var core: NameServer
   private var port: DNSListener?
@@ -34,7 +34,7 @@ public final class DNSServer {
     self.settings = settings
     self.loop = loop
     self.logger = logger
-    network = try UpstreamNetwork(path: settings.upstreamNetwork)
+    network = try UpstreamSocketFactory(path: settings.upstreamNetwork)
     let zone = ClusterZone(
       domain: settings.domain, serverAddress: settings.address.address,
       ranges: settings.clusterRanges)
@@ -59,7 +59,7 @@ public final class DNSServer {
       port = try DNSListener(
         on: settings.address, inheriting: inherited, loop: loop,
         namespaces: ClientNamespaceCache(read: settings.namespace),
-        serves: { self.core.serves($0) },
+        serves: { self.core.isAllowedClient($0) },
         receive: { self.handle(.received($0, from: $1)) })
     } catch {
       throw .listening(settings.address, error)
@@ -83,7 +83,7 @@ public final class DNSServer {
       core.zone.index.apply(changes)
     } else {
       hasListed = true
-      core.zone.index = NetworkIndex(changes)
+      core.zone.index = NetworkRecordIndex(changes)
       logger.info("synced DNS records", ["services": core.zone.index.serviceCount])
     }
     diskCache?.markOutdated()
@@ -126,7 +126,7 @@ public final class DNSServer {
         let resolver = settings.readResolver(ofPodAt: request.client.endpoint.address)
         handle(.resolverRead(request, resolver ?? ResolverConfiguration()))
       case .forward(let attempt): forwardQuery(attempt)
-      case .reportExcess(let address): reportBudgetExceeded(of: address)
+      case .reportExcess(let address): reportRateLimitExceeded(of: address)
       case .count(let occurrence): metrics.incrementCounter(.event(occurrence))
       case .log(let note):
         logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
@@ -134,7 +134,7 @@ public final class DNSServer {
     }
   }
 
-  private func reportBudgetExceeded(of address: IPAddress) {
+  private func reportRateLimitExceeded(of address: IPAddress) {
     logger.warn("a namespace has exceeded its budget of queries", ["client": address])
     do { try settings.reportExcess(address) } catch {
       logger.warn("failed to report the excess to the node agent", ["error": error])

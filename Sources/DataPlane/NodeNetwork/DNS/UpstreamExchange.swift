@@ -9,7 +9,7 @@ import NodeNetworkCore
 /// until it finishes.
 final class UpstreamExchange: TCPConnectionDelegate {
   private let loop: EventLoop
-  private let network: UpstreamNetwork
+  private let network: UpstreamSocketFactory
   private let server: SocketAddress
   private let timeout: Duration
   private var query: UpstreamQuery
@@ -20,7 +20,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private var frames = DNSStreamFramer()
 
   init(
-    _ attempt: UpstreamAttempt, with server: SocketAddress, from network: UpstreamNetwork,
+    _ attempt: UpstreamAttempt, with server: SocketAddress, from network: UpstreamSocketFactory,
     loop: EventLoop
   ) {
     self.loop = loop

@@ -49,7 +49,9 @@ struct HAProxy: Sendable {
     let newSocket = filePath("admin-\(Hex.zeroPadded(Machine.randomUInt64())).sock")
     let environment = ["\(HAProxyFiles.socketVariable)=\(newSocket)"]
     // The access log goes to the proxy's standard error, which is already collected and rotated.
-    if let alert = try run(arguments, environment: environment, output: logsAccess ? 2 : nil) {
+    if let alert = try runReturningAlert(
+      arguments, environment: environment, output: logsAccess ? 2 : nil)
+    {
       try Files.removeTree(newSocket)
       throw Failure("haproxy failed to start: \(alert)")
     }
@@ -67,7 +69,7 @@ struct HAProxy: Sendable {
 
   func isValidConfiguration(_ configuration: String) throws -> Bool {
     try Files.replace(filePath("trial.cfg"), with: Bytes(configuration))
-    return try run(["-c", "-f", "trial.cfg"]) == nil
+    return try runReturningAlert(["-c", "-f", "trial.cfg"]) == nil
   }
 
   func executeAdminCommand(_ command: String) throws(Errno) -> String {
@@ -88,7 +90,9 @@ struct HAProxy: Sendable {
   }
 
   /// Returns nil if the program succeeds, and otherwise its first alert.
-  private func run(_ arguments: [String], environment: [String] = [], output: Int32? = nil) throws
+  private func runReturningAlert(
+    _ arguments: [String], environment: [String] = [], output: Int32? = nil
+  ) throws
     -> String?
   {
     try Self.daemon.run(arguments, environment: environment, in: directory, output: output) {

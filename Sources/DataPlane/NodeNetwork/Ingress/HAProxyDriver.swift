@@ -15,7 +15,7 @@ struct HAProxyDriver: Sendable {
   private struct MergedRoutes {
     let records: [String: IngressRecord]
     let table: RouteTable
-    let faults: [String: [IngressFault]]
+    let faults: [String: [IngressProblem]]
   }
 
   private struct RunningProcess {
@@ -23,7 +23,7 @@ struct HAProxyDriver: Sendable {
     let table: RouteTable
     var endpoints: BackendEndpoints
     /// The invalid patterns, by record. Nil until haproxy has listed them.
-    var patternFaults: [String: [IngressFault]]?
+    var patternFaults: [String: [IngressProblem]]?
   }
 
   init(_ haproxy: HAProxy, clusterRanges: [IPRange]) {
@@ -58,7 +58,7 @@ struct HAProxyDriver: Sendable {
 
   /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
   private mutating func applyRoutes(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
-    -> [String: [IngressFault]]
+    -> [String: [IngressProblem]]
   {
     var (table, faults) = (merged.table, merged.faults)
     while table != running?.table {
@@ -76,12 +76,12 @@ struct HAProxyDriver: Sendable {
   }
 
   /// Asks haproxy which path patterns are invalid, because haproxy itself compiles them.
-  private func findInvalidPatterns() throws -> [String: [IngressFault]] {
-    var faults: [String: [IngressFault]] = [:]
+  private func findInvalidPatterns() throws -> [String: [IngressProblem]] {
+    var faults: [String: [IngressProblem]] = [:]
     for line in try haproxy.executeAdminCommand(HAProxyFiles.patternsCommand).split(byte: "\n") {
       guard let (record, message) = line.split(atFirst: " ") else { continue }
       faults[String(record), default: []].append(
-        IngressFault(.badPath, "\(message); the requests that it might match return 503"))
+        IngressProblem(.badPath, "\(message); the requests that it might match return 503"))
     }
     return faults
   }
@@ -110,7 +110,7 @@ struct HAProxyDriver: Sendable {
     try haproxy.makeDirectory()
     let certificateResults = try certificates.syncFiles(
       Set(records.values.flatMap(\.allCertificates)))
-    var faults: [String: [IngressFault]] = [:]
+    var faults: [String: [IngressProblem]] = [:]
     let table = RouteTable(records, certificateStatuses: certificateResults, faults: &faults)
     let result = MergedRoutes(records: records, table: table, faults: faults)
     merged = result

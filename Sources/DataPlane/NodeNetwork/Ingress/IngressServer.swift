@@ -20,11 +20,11 @@ public final class IngressServer {
   private var driver: HAProxyDriver
   private var watcher: ProcessWatcher?
   private var certificates = ServedCertificateChecker()
-  private var backends = BackendChecks()
+  private var backends = BackendHealthChecker()
   private var backendCheckTimer: LoopTimer?
   /// The most recently requested records, and the faults from the last successful update.
   private var records: [String: IngressRecord] = [:]
-  private var faults: [String: [IngressFault]] = [:]
+  private var faults: [String: [IngressProblem]] = [:]
   /// The health check timer, which runs only while the node has Ingresses.
   private var checkTimer: RepeatingTimer?
   private var isProbing = false
@@ -78,8 +78,8 @@ public final class IngressServer {
   private func runHealthChecks() {
     checkCertificates()
     guard watcher != nil, let pid = driver.pid, !exchange(&isProbing, with: true) else { return }
-    loop.offload(to: worker) { [haproxy = driver.haproxy] in
-      try? haproxy.executeAdminCommand(BackendChecks.command)
+    loop.runInBackground(to: worker) { [haproxy = driver.haproxy] in
+      try? haproxy.executeAdminCommand(BackendHealthChecker.command)
     } completion: { [weak self] (statistics: String?) in
       guard let self else { return }
       isProbing = false
@@ -99,14 +99,15 @@ public final class IngressServer {
     backendCheckTimer = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
       guard let self else { return }
       backends.recordResults(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
-      ProcessProblems.set(
-        backends.unreachableBackendProblems { self.host.core.node(of: $1, in: $0) }, of: "backends")
+      ProcessProblemsFile.set(
+        backends.unreachableBackendProblems { self.host.core.nodeName(of: $1, in: $0) },
+        of: "backends")
     }
   }
 
   private func checkCertificates() {
     let problems = certificates.problems(of: records, faults: faults, at: Machine.wallTime())
-    ProcessProblems.set(problems, of: "served certificates")
+    ProcessProblemsFile.set(problems, of: "served certificates")
   }
 
   private func report(failure: String?) {
@@ -115,7 +116,7 @@ public final class IngressServer {
         .ingress, "cannot serve Ingresses: \($0)",
         fix: "fix the error; the proxy retries automatically; see 'keelson help ingress'")
     }
-    ProcessProblems.set([problem].compactMap(\.self), of: "ingress")
+    ProcessProblemsFile.set([problem].compactMap(\.self), of: "ingress")
   }
 
   private func handleApplyOutcome(_ outcome: IngressCore.Event) {
@@ -156,7 +157,7 @@ public final class IngressServer {
       return handleApplyOutcome(.served(faults: [:]))
     }
     watcher.take()?.cancel()
-    loop.offload(to: worker) { [driver] in
+    loop.runInBackground(to: worker) { [driver] in
       var next = driver
       let outcome = next.apply(desiredState)
       return (next, outcome)

@@ -12,13 +12,13 @@ import NodeNetworkCore
 final class PasswordCheckServer {
   private let loop: EventLoop
   private let path: String
-  private let onOverload: (String, IngressFault) -> Void
+  private let onOverload: (String, IngressProblem) -> Void
   private var listener: TCPListener?
   private var worker: WorkerPool?
   private var queue = PasswordQueue<TCPConnection>()
 
   /// `onOverload` receives the name of a record whose requests were refused, and the reason.
-  init(at path: String, loop: EventLoop, onOverload: @escaping (String, IngressFault) -> Void) {
+  init(at path: String, loop: EventLoop, onOverload: @escaping (String, IngressProblem) -> Void) {
     (self.path, self.loop, self.onOverload) = (path, loop, onOverload)
   }
 
@@ -62,7 +62,7 @@ final class PasswordCheckServer {
 
   private func startNextCheck() {
     guard let worker, let check = queue.startNext() else { return }
-    loop.offload(to: worker) {
+    loop.runInBackground(to: worker) {
       UnixCrypt.matches(check.password, hash: check.hash.text)
     } completion: { [self] (isMatch: Bool) in
       for client in queue.finishRunningCheck() {

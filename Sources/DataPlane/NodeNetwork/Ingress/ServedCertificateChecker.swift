@@ -12,7 +12,7 @@ struct ServedCertificateChecker {
   /// its lifetime, at most two weeks ahead. ACME renews it earlier. `faults` explains why
   /// certificates were not loaded.
   mutating func problems(
-    of records: [String: IngressRecord], faults: [String: [IngressFault]], at now: WallTime
+    of records: [String: IngressRecord], faults: [String: [IngressProblem]], at now: WallTime
   ) -> [OperationalProblem] {
     let known = exchange(&validities, with: [:])
     var found: [(time: WallTime, problem: OperationalProblem)] = []

@@ -25,7 +25,7 @@ final class AnnouncerRunner {
     readLinks()
   }
 
-  func update(_ records: [IPAddress: BalancerRecord], bgpFamilies: Set<IPFamily>) {
+  func update(_ records: [IPAddress: LoadBalancerAddressRecord], bgpFamilies: Set<IPFamily>) {
     host.enqueue(.bgpFamilies(bgpFamilies))
     host.enqueue(.records(records))
   }

@@ -5,7 +5,7 @@ import NodeNetworkCore
 /// Sends and receives frames of one kind on one link. The loop retains it until `close` is called.
 final class EthernetFrameSocket: EventSource {
   private let loop: EventLoop
-  private let socket: FrameSocket
+  private let socket: EthernetSocket
   private let receive: (EthernetFrame) -> Void
 
   struct Key: Hashable {
@@ -19,7 +19,7 @@ final class EthernetFrameSocket: EventSource {
 
   init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {
     (self.loop, self.receive) = (loop, receive)
-    socket = try FrameSocket(link: key.link, type: key.kind.rawValue)
+    socket = try EthernetSocket(link: key.link, type: key.kind.rawValue)
     if key.kind == .heartbeat { try socket.joinMulticastGroup(LoadBalancerHeartbeat.group) }
     try loop.register(socket.rawValue, .readable, self)
   }

@@ -13,7 +13,7 @@ public final class LoadBalancerNodeComponent {
   private let loop: EventLoop
   private let logger: Logger
   private let healthPorts: HealthCheckPorts
-  private var records: [IPAddress: BalancerRecord] = [:]
+  private var records: [IPAddress: LoadBalancerAddressRecord] = [:]
   private var announcer: AnnouncerRunner?
   private var mayAnnounce = false
   private var bgpFamilies: Set<IPFamily> = []

@@ -8,7 +8,7 @@ public struct ProxyFailure: Error, Equatable, CustomStringConvertible {
 }
 
 /// Runs `body`, and turns its error into "cannot `action`: reason".
-func withProxyFailure<Value: ~Copyable>(
+func mapErrorToProxyFailure<Value: ~Copyable>(
   to action: @autoclosure () -> String, _ body: () throws -> Value
 ) throws(ProxyFailure) -> Value {
   do {

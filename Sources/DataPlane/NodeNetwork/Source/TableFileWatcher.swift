@@ -4,20 +4,20 @@ import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// Reloads a `TableFile` whenever it is written or replaced. An invalid file is an error at
+/// Reloads a `ServiceTableFile` whenever it is written or replaced. An invalid file is an error at
 /// startup. Later, it is logged and the last valid version stays in effect.
 final class TableFileWatcher {
   private let path: String
   private let logger: Logger
   private let deliver: (NetworkChangeBatch) -> Void
   private var watch: DirectoryWatchSource?
-  private var known = KnownRecords()
+  private var known = DeliveredRecords()
   private var text: Bytes?
   private var version: Int64 = 0
 
   init(
     _ path: String, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkChangeBatch) -> Void
-  ) throws(NetworkFeed.Failure) {
+  ) throws(NetworkRecordSource.Failure) {
     self.path = path
     self.logger = logger
     self.deliver = { batch in loop.atIterationEnd { deliver(batch) } }
@@ -28,7 +28,7 @@ final class TableFileWatcher {
       try reloadFile()
     } catch {
       close()
-      throw NetworkFeed.Failure(description: "\(path): \(error)")
+      throw NetworkRecordSource.Failure(description: "\(path): \(error)")
     }
   }
 
@@ -50,9 +50,10 @@ final class TableFileWatcher {
     self.text = text
     // Reject an empty file, because a failed command with redirected output leaves one.
     guard !text.isEmpty else {
-      throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
+      throw NetworkRecordSource.Failure(
+        description: "the file is empty; to remove all Services, write []")
     }
-    let records = try TableFile.records(in: text)
+    let records = try ServiceTableFile.records(in: text)
     let keys = try WireGuardKey.keysByNode(inTable: text)
     version += 1
     var batch = NetworkChangeBatch(known.replaceRecords(with: records), revision: version)

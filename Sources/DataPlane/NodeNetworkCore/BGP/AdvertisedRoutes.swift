@@ -13,7 +13,7 @@ public struct AdvertisedRoutes: Sendable {
   private let includesPods: Bool
   /// Nil while the Node does not exist.
   private var podRanges: [IPRange]?
-  private var balancers: [IPAddress: BalancerRecord] = [:]
+  private var balancers: [IPAddress: LoadBalancerAddressRecord] = [:]
   /// The proxied Services that have external addresses.
   private var services: [ServiceName: ServiceRecord] = [:]
   /// The IP families of this node's ready endpoints, by Service and EndpointSlice.
@@ -49,11 +49,11 @@ public struct AdvertisedRoutes: Sendable {
     let pods = podRanges.filter { range in
       includesPods && networks.contains { $0.clusterRange.contains(range) }
     }
-    let addresses = balancers.filter { serves($0.key, of: $0.value.service) }.keys
+    let addresses = balancers.filter { shouldAdvertise($0.key, of: $0.value.service) }.keys
     return Set(pods + addresses.map { IPRange(only: $0) }).sorted()
   }
 
-  private func serves(_ address: IPAddress, of name: ServiceName) -> Bool {
+  private func shouldAdvertise(_ address: IPAddress, of name: ServiceName) -> Bool {
     guard let service = services[name], Self.addresses(of: service).contains(address) else {
       return false
     }

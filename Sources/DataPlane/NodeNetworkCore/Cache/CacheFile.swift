@@ -50,11 +50,13 @@ struct CacheFile {
   private static func readBlock(_ reader: inout ByteReader) throws(ByteReaderError)
     -> [(Bytes, Bytes)]?
   {
-    let body = try reader.readPrefixed()
+    let body = try reader.readLengthPrefixed()
     guard try reader.readInteger(littleEndian: UInt32.self) == checksum(body) else { return nil }
     var fields = ByteReader(body)
     var entries: [(Bytes, Bytes)] = []
-    while !fields.isAtEnd { entries.append((try fields.readPrefixed(), try fields.readPrefixed())) }
+    while !fields.isAtEnd {
+      entries.append((try fields.readLengthPrefixed(), try fields.readLengthPrefixed()))
+    }
     return entries
   }
 }

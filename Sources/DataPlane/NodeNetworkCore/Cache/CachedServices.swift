@@ -23,7 +23,7 @@ public struct CachedServices: Sendable {
   /// The UID of the pod that had each address when the cache was written.
   private var owners: [IPAddress: String] = [:]
   private let isSameBoot: Bool
-  private var delivered = KnownRecords()
+  private var delivered = DeliveredRecords()
   /// False if the latest changes in the file are damaged, and were left out.
   public let isIntact: Bool
 
@@ -33,7 +33,7 @@ public struct CachedServices: Sendable {
     isIntact = file.isIntact
     isSameBoot = file.entries[ServiceCacheWriter.bootKey] == Bytes(boot)
     for (key, value) in file.entries.sorted(by: { $0.key < $1.key }) {
-      if let key = NetworkKey(key) {
+      if let key = NetworkRecordKey(key) {
         guard let record = try? NetworkChange(key: key, value: value) else { return nil }
         records.append(record)
       } else if let node = WireGuardKey.nodeName(in: key) {
@@ -50,7 +50,7 @@ public struct CachedServices: Sendable {
   ///
   /// A pod that has restarted is an endpoint again, at its new address, once it listens. A Service
   /// with such a pod uses only this node's pods, because other nodes may have restarted too.
-  public mutating func takeBatch(for pods: [String: LocalPod]) -> NetworkChangeBatch {
+  public mutating func takeUpdatedRecords(for pods: [String: LocalPod]) -> NetworkChangeBatch {
     let inUse = Set(pods.values.flatMap(\.addresses))
     var restarted: [ServiceName: Set<IPFamily>] = [:]
     var current = records

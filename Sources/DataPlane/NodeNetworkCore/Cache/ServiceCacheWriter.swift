@@ -16,7 +16,7 @@ public struct ServiceCacheWriter: Sendable {
   private var appendableBytes: Int?
   private var hasLocalChanges = false
 
-  public enum Write: Sendable {
+  public enum FileWrite: Sendable {
     case replace(Bytes)
     case append(Bytes)
   }
@@ -57,7 +57,7 @@ public struct ServiceCacheWriter: Sendable {
   }
 
   /// Returns nil if the file is up to date.
-  public mutating func nextWrite() -> Write? {
+  public mutating func nextWrite() -> FileWrite? {
     let changed = exchange(&unsaved, with: [])
     if let appendable = appendableBytes {
       guard !changed.isEmpty else { return nil }

@@ -85,7 +85,7 @@ public struct DNSRequest: Hashable, Sendable {
       lookup.question.name = searchName
       return nil
     }
-    if let originalAnswer, !endsSearch(answer) { return originalAnswer }
+    if let originalAnswer, !endsDomainSearch(answer) { return originalAnswer }
     var complete = answer
     if !aliases.isEmpty { complete.records = aliases + answer.records }
     return complete
@@ -100,7 +100,7 @@ public struct DNSRequest: Hashable, Sendable {
 
   /// Whether every C library would end its search at this answer. After a failure, or a name
   /// without addresses, glibc continues and musl does not, so the client must search by itself.
-  private func endsSearch(_ answer: Answer) -> Bool {
+  private func endsDomainSearch(_ answer: Answer) -> Bool {
     answer.code == .noError
       && (searchNames.isEmpty || answer.records.contains { $0.type == question.type })
   }

@@ -11,7 +11,7 @@ public struct NameServer {
   private let clientRanges: [IPRange]
   private var cache = ResponseCache()
   private var forwarder: Forwarder
-  private var expansion: SearchExpansion
+  private var expansion: SearchDomainExpander
   private var queries = NamespaceRateLimiter(interval: .seconds(1) / queriesPerSecond, burst: 2000)
   private var reports = NamespaceRateLimiter(interval: .seconds(60), burst: 1)
 
@@ -48,14 +48,14 @@ public struct NameServer {
     self.zone = zone
     self.clientRanges = clientRanges
     forwarder = Forwarder(seed: seed)
-    expansion = SearchExpansion(domain: zone.domain)
+    expansion = SearchDomainExpander(domain: zone.domain)
   }
 
   public var cachedCount: Int { cache.count }
 
   public var isForwarding: Bool { forwarder.hasWaitingClients }
 
-  public func serves(_ address: IPAddress) -> Bool {
+  public func isAllowedClient(_ address: IPAddress) -> Bool {
     clientRanges.contains { $0.contains(address) } || zone.index.hasNode(at: address)
   }
 
@@ -67,7 +67,9 @@ public struct NameServer {
         return reportRateLimitExceeded(of: client, at: now, into: &effects)
       }
       guard let request = admitQuery(bytes, from: client, into: &effects) else { return }
-      if expansion.mayApply(to: request.question) { return effects.append(.readResolver(request)) }
+      if expansion.mayApplySearchDomains(to: request.question) {
+        return effects.append(.readResolver(request))
+      }
       continueResolving(request, at: now, into: &effects)
     case .resolverRead(var request, let resolver):
       let (name, client) = (request.question.name, request.client.endpoint.address)
@@ -119,7 +121,7 @@ public struct NameServer {
     guard query.opcode == 0 else { return reject(.notImplemented) }
     guard let question = query.question else { return reject(.formatError) }
     if forwarder.detectLoop(question, into: &effects) { return reject(.noSuchName) }
-    guard serves(client.endpoint.address), question.recordClass == Question.internetClass,
+    guard isAllowedClient(client.endpoint.address), question.recordClass == Question.internetClass,
       question.type != .axfr, question.type != .ixfr
     else { return reject(.refused) }
     guard query.edns?.version ?? 0 == 0 else { return reject(.badVersion) }

@@ -38,7 +38,7 @@ struct EndpointIndex: Sendable {
     return hasChanged
   }
 
-  func node(of address: IPAddress, in service: ServiceName) -> String? {
+  func nodeName(of address: IPAddress, in service: ServiceName) -> String? {
     slices[service]?.values.lazy.flatMap(\.endpoints).first { $0.address == address }?.node
   }
 

@@ -38,12 +38,12 @@ public struct IngressCore: Core, Sendable {
     case tick
     case store(StoreEvent)
     case batch(NetworkChangeBatch)
-    case served(faults: [String: [IngressFault]])
+    case served(faults: [String: [IngressProblem]])
     case failed(reason: String)
     /// The newest haproxy process has exited.
     case exited
     /// Requests for a record were rejected, because its namespace has exceeded a budget.
-    case overloaded(record: String, IngressFault)
+    case overloaded(record: String, IngressProblem)
   }
 
   public enum Effect: Hashable, Sendable {
@@ -67,8 +67,8 @@ public struct IngressCore: Core, Sendable {
     store = IngressStoreSync(node: node, entropy: random.next())
   }
 
-  public func node(of address: IPAddress, in service: ServiceName) -> String? {
-    endpoints.node(of: address, in: service)
+  public func nodeName(of address: IPAddress, in service: ServiceName) -> String? {
+    endpoints.nodeName(of: address, in: service)
   }
 
   public mutating func step(
@@ -76,7 +76,9 @@ public struct IngressCore: Core, Sendable {
   ) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
-    if store.revision != accepted.revision, inFlight == nil { acceptChanges(now: now, &effects) }
+    if store.revision != accepted.revision, inFlight == nil {
+      acceptChangesWithinRateLimit(now: now, &effects)
+    }
     if store.records.isEmpty { store.report = nil }
     store.sendDueCalls(now: now, &effects)
     if let time = store.nextDue { effects.append(.wake(time)) }
@@ -86,13 +88,13 @@ public struct IngressCore: Core, Sendable {
       return effects.append(
         .serve(DesiredState(records: accepted.records, endpoints: endpoints.selected)))
     }
-    reportApplied(networkRevision, &effects)
+    reportAppliedRevision(networkRevision, &effects)
     if let due { effects.append(.wake(due)) }
   }
 
   /// Accepts all changes if one of their namespaces has reload budget left, or if no other
   /// namespace is served.
-  private mutating func acceptChanges(now: Instant, _ effects: inout [Effect]) {
+  private mutating func acceptChangesWithinRateLimit(now: Instant, _ effects: inout [Effect]) {
     let namespaces = Set(store.changedNames.map(IngressRecord.namespace))
     if namespaces.count(where: { reloads.tryAcquire(for: $0, at: now) }) == 0,
       accepted.records.keys.map(IngressRecord.namespace).contains(where: {
@@ -138,7 +140,8 @@ public struct IngressCore: Core, Sendable {
     }
   }
 
-  private mutating func reportOverload(_ overload: IngressFault, for record: String, now: Instant) {
+  private mutating func reportOverload(_ overload: IngressProblem, for record: String, now: Instant)
+  {
     guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
     else { return }
     store.report?.faults[record, default: []].insert(overload, at: 0)
@@ -151,18 +154,18 @@ public struct IngressCore: Core, Sendable {
   private mutating func finishUpdate(_ effects: inout [Effect]) {
     guard let update = inFlight.take() else { preconditionFailure("no order") }
     store.report = IngressReport(revision: update.recordsRevision)
-    reportApplied(update.networkRevision, &effects)
+    reportAppliedRevision(update.networkRevision, &effects)
   }
 
-  private mutating func reportApplied(_ revision: Int64, _ effects: inout [Effect]) {
+  private mutating func reportAppliedRevision(_ revision: Int64, _ effects: inout [Effect]) {
     guard revision > reportedRevision else { return }
     reportedRevision = revision
     effects.append(.revisionApplied(revision: revision))
   }
 }
 
-extension IngressFault {
-  fileprivate static let reloadOverload = IngressFault(
+extension IngressProblem {
+  fileprivate static let reloadOverload = IngressProblem(
     .overloaded,
     "changes take effect with a delay of up to 5 s, because the Ingresses and routes of this "
       + "namespace change too often")

@@ -22,10 +22,10 @@ struct NginxLocation: Equatable {
 
   /// Returns the locations of one host's rules, in the order in which they are tried. `entries`
   /// must begin with the oldest.
-  static func locations(of entries: [RouteTable.Entry]) -> [NginxLocation] {
+  static func locations(of entries: [RouteTable.RouteEntry]) -> [NginxLocation] {
     let usesRegex = entries.contains { $0.route.makesHostRegex }
     let exactPaths = Set(entries.map(\.route.match))
-    var ranked: [(rank: (Int, ExactString, Int), location: NginxLocation)] = []
+    var ranked: [(rank: (Int, ByteComparedString, Int), location: NginxLocation)] = []
     for entry in entries {
       let (written, blocks) = locationBlocks(of: entry.route, beside: exactPaths)
       for (kind, path) in blocks {
@@ -36,7 +36,7 @@ struct NginxLocation: Equatable {
         // Among regular expressions, nginx uses the first that matches. Among prefixes, it uses the
         // longest.
         let length = usesRegex ? written.utf8.count : kind == .exact ? .max : path.utf8.count
-        ranked.append(((length, ExactString(written), -ranked.count), location))
+        ranked.append(((length, ByteComparedString(written), -ranked.count), location))
       }
     }
     return ranked.sorted { $0.rank > $1.rank }.map(\.location)

@@ -5,15 +5,16 @@ extension RouteTable {
   /// The content of `data.lua`, which the scripts read.
   var scriptData: JSONValue {
     let members = owners.sorted { $0.key < $1.key }.map {
-      JSONObject.Member(name: $0, value: scriptJSON(of: $1, named: $0))
+      JSONObject.Member(name: $0, value: luaSettingsJSON(of: $1, named: $0))
     }
     return [
-      "owners": .object(JSONObject(distinct: members)), "routes": .array(entries.map(scriptJSON)),
+      "owners": .object(JSONObject(distinct: members)),
+      "routes": .array(entries.map(luaSettingsJSON)),
       "locations": .array(locations.map(\.json)),
     ]
   }
 
-  private func scriptJSON(of owner: OwnerSettings, named name: String) -> JSONValue {
+  private func luaSettingsJSON(of owner: PerIngressSettings, named name: String) -> JSONValue {
     let policy = owner.policy
     let users = policy.users.sorted { $0.key < $1.key }.map {
       JSONObject.Member(name: $0, value: .string($1.text))
@@ -30,7 +31,7 @@ extension RouteTable {
     ]
   }
 
-  private func scriptJSON(of entry: Entry) -> JSONValue {
+  private func luaSettingsJSON(of entry: RouteEntry) -> JSONValue {
     let route = entry.route
     let targets: [JSONValue] = route.targets.map {
       [
@@ -53,7 +54,7 @@ extension RouteTable {
     let counts = Dictionary(entries.map { ($0.route.host, 1) }, uniquingKeysWith: +)
     return entries.flatMap { entry -> [(String, String, IngressRoute.Backend)] in
       let host = entry.route.host
-      guard counts[host] == 1, !HostScope.isPattern(host),
+      guard counts[host] == 1, !HostPatternSet.isPattern(host),
         let backend = entry.route.targets.first?.backend,
         entry.route == IngressRoute(host: host, .prefix("/"), to: backend),
         let owner = owners[entry.owner], owner.policy.filters.isEmpty, !owner.policy.logsAccess

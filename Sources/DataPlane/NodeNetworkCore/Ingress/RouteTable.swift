@@ -5,9 +5,9 @@ import Objects
 /// The merged Ingress records of one node. haproxy is reloaded only when this value changes.
 public struct RouteTable: Equatable, Sendable {
   let ports: IngressRecord.ListenPorts
-  private(set) var owners: [String: OwnerSettings] = [:]
+  private(set) var owners: [String: PerIngressSettings] = [:]
   /// The routes, in their order of precedence within a host.
-  private(set) var entries: [Entry] = []
+  private(set) var entries: [RouteEntry] = []
   /// The locations of the hosts that have a restricted or blocked rule.
   private(set) var locations: [NginxLocation] = []
   private(set) var certificates: [String: String] = [:]
@@ -16,12 +16,12 @@ public struct RouteTable: Equatable, Sendable {
   /// them.
   private var additionalListeners: [IngressListener: [String]] = [:]
 
-  struct OwnerSettings: Equatable {
+  struct PerIngressSettings: Equatable {
     let policy: IngressPolicy
     let redirectsToHTTPS: Bool
   }
 
-  struct Entry: Equatable {
+  struct RouteEntry: Equatable {
     let owner: String
     var route: IngressRoute
     /// Whether the route's requests fail, because it has no backend and no response of its own.
@@ -53,17 +53,18 @@ public struct RouteTable: Equatable, Sendable {
   public init(
     _ records: [String: IngressRecord],
     certificateStatuses: [IngressRecord.Certificate: CertificateStatus],
-    faults: inout [String: [IngressFault]]
+    faults: inout [String: [IngressProblem]]
   ) {
     let ranked = records.sorted {
       ($0.value.createRevision, $0.key) < ($1.value.createRevision, $1.key)
     }
     ports = ranked.first?.value.ports ?? IngressRecord.ListenPorts()
-    var claims: [RouteMatchKey: Entry] = [:]
-    var ingressRules: [String: [Entry]] = [:]
-    var certificateScopes: [String: HostScope] = [:]
+    var claims: [RouteMatchKey: RouteEntry] = [:]
+    var ingressRules: [String: [RouteEntry]] = [:]
+    var certificateScopes: [String: HostPatternSet] = [:]
     for (name, record) in ranked {
-      owners[name] = OwnerSettings(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
+      owners[name] = PerIngressSettings(
+        policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
       var found = record.policy.upstream.certificates.flatMap {
         addCertificate($0, certificateStatuses[$0])
       }
@@ -71,7 +72,7 @@ public struct RouteTable: Equatable, Sendable {
       for listener in record.listeners { found += addListener(listener, of: name) }
       for var route in record.routes {
         if !canConnect { route.targets = [] }
-        let entry = Entry(route, of: name, policy: record.policy)
+        let entry = RouteEntry(route, of: name, policy: record.policy)
         if route.listener == nil, !route.isChallenge {
           ingressRules[route.host, default: []].append(entry)
         }
@@ -89,7 +90,7 @@ public struct RouteTable: Equatable, Sendable {
     ) {
       locations += NginxLocation.locations(of: rules)
     }
-    restrictCertificates(within: certificateScopes)
+    overrideCertificatesOfReservedHosts(within: certificateScopes)
     // The oldest default backend also serves all other hosts, with a lower precedence than any
     // default backend that specifies no host.
     if var oldest = entries.first(where: { $0.route.match == .rest }) {
@@ -102,8 +103,8 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func addRoute(_ entry: Entry, claims: inout [RouteMatchKey: Entry])
-    -> [IngressFault]
+  private mutating func addRoute(_ entry: RouteEntry, claims: inout [RouteMatchKey: RouteEntry])
+    -> [IngressProblem]
   {
     let route = entry.route
     let claim = RouteMatchKey(
@@ -124,12 +125,13 @@ public struct RouteTable: Equatable, Sendable {
     let message =
       "an older route of the Gateway \(first.route.gateway) already has \(route.title); "
       + "Gateways share the nodes' addresses, so use another host name or port"
-    return [IngressFault(.conflict, message)]
+    return [IngressProblem(.conflict, message)]
   }
 
   /// Gives another certificate to each reserved host that would get the wildcard or default
   /// certificate of another namespace.
-  private mutating func restrictCertificates(within scopes: [String: HostScope]) {
+  private mutating func overrideCertificatesOfReservedHosts(within scopes: [String: HostPatternSet])
+  {
     let reserved = Set(scopes.values).flatMap(\.entries.keys)
     guard !reserved.isEmpty else { return }
     let claimed = certificates
@@ -143,11 +145,13 @@ public struct RouteTable: Equatable, Sendable {
 
   private mutating func addCertificate(
     _ certificate: IngressRecord.Certificate, _ status: CertificateStatus?
-  ) -> [IngressFault] {
+  ) -> [IngressProblem] {
     switch status {
     case nil: preconditionFailure("every certificate has a verdict")
     case .rejected(let reason):
-      return [IngressFault(.badCertificate, "secret/\(certificate.secret) is unusable: \(reason)")]
+      return [
+        IngressProblem(.badCertificate, "secret/\(certificate.secret) is unusable: \(reason)")
+      ]
     case .usable(let file):
       if certificate.hosts.isEmpty { backendFiles[certificate] = file }
       for host in certificate.hosts where certificates[host] == nil && certificate.key != nil {
@@ -179,13 +183,13 @@ public struct RouteTable: Equatable, Sendable {
   }
 
   private mutating func addListener(_ listener: IngressListener, of record: String)
-    -> [IngressFault]
+    -> [IngressProblem]
   {
     guard name(of: listener) != listener.scheme else { return [] }
     let other = IngressListener(port: listener.port, usesTLS: !listener.usesTLS)
     guard additionalListeners[other] == nil, !defaultListeners.contains(other) else {
       return [
-        IngressFault(.portUnavailable, "port \(listener.port) already serves \(other.scheme)")
+        IngressProblem(.portUnavailable, "port \(listener.port) already serves \(other.scheme)")
       ]
     }
     additionalListeners[listener, default: []].append(record)
@@ -193,7 +197,9 @@ public struct RouteTable: Equatable, Sendable {
   }
 
   /// Removes the Gateway listener that haproxy could not bind. Returns false if `alert` names none.
-  public mutating func removeListener(namedIn alert: String, faults: inout [String: [IngressFault]])
+  public mutating func removeListener(
+    namedIn alert: String, faults: inout [String: [IngressProblem]]
+  )
     -> Bool
   {
     guard let (_, address) = alert.split(atLast: "["), alert.contains(bytes: "cannot bind socket"),
@@ -201,7 +207,8 @@ public struct RouteTable: Equatable, Sendable {
         address.contains(bytes: ":\($0.port)]")
       })
     else { return false }
-    let fault = IngressFault(.portUnavailable, "port \(listener.port) is in use by another program")
+    let fault = IngressProblem(
+      .portUnavailable, "port \(listener.port) is in use by another program")
     for record in additionalListeners.removeValue(forKey: listener) ?? [] {
       faults[record, default: []].insert(fault, at: 0)
     }
@@ -232,9 +239,9 @@ public struct RouteTable: Equatable, Sendable {
   var trustedProxies: [IPRange] { Set(owners.values.flatMap(\.policy.trustedProxies)).sorted() }
 }
 
-extension IngressFault {
-  fileprivate static func alreadySetConflict(_ claim: String) -> IngressFault {
-    IngressFault(
+extension IngressProblem {
+  fileprivate static func alreadySetConflict(_ claim: String) -> IngressProblem {
+    IngressProblem(
       .conflict, "an older Ingress or Gateway, or an earlier entry, already sets \(claim)")
   }
 }

@@ -1,6 +1,6 @@
 import NetworkModel
 
-/// Decides whether this node announces a load balancer IP whose `BalancerRecord` lists the node.
+/// Decides whether this node announces a load balancer IP whose `LoadBalancerAddressRecord` lists the node.
 ///
 ///     standby --it is listed first and no node has taken over, or the holder times out--> holder
 ///        ^                                                                                  |
@@ -12,7 +12,7 @@ import NetworkModel
 ///
 /// Time is counted in ticks, so a process that was stalled does not consider other nodes silent.
 struct AnnouncerElection: Sendable {
-  var record: BalancerRecord {
+  var record: LoadBalancerAddressRecord {
     didSet {
       ticksSinceHeartbeat = ticksSinceHeartbeat.filter { record.nodes.contains($0.key) }
       // Give the new first node time to claim the address.
@@ -41,7 +41,7 @@ struct AnnouncerElection: Sendable {
   private static let initialAnnouncementTicks = 4
   private static let reannounceTicks = 80
 
-  init(node: String, record: BalancerRecord) {
+  init(node: String, record: LoadBalancerAddressRecord) {
     self.node = node
     self.record = record
   }
@@ -85,7 +85,7 @@ struct AnnouncerElection: Sendable {
 
   /// Acquires or releases the address, based on the received heartbeats.
   mutating func updateOwnership(hasStore: Bool) {
-    let needsWitness = !mayHoldAlone(hasStore: hasStore)
+    let needsWitness = !mayAnnounceWithoutPeers(hasStore: hasStore)
     if needsWitness, ticksSinceHeartbeat.isEmpty {
       // This node may be partitioned, so missing heartbeats prove nothing about other nodes.
       (heldSince, ticksSinceClaim) = (nil, 0)
@@ -113,7 +113,7 @@ struct AnnouncerElection: Sendable {
 
   /// Whether this node may hold the address without heartbeats from other nodes. It must then reach
   /// the store. With two nodes, either one may continue alone; with three, only the first.
-  private func mayHoldAlone(hasStore: Bool) -> Bool {
+  private func mayAnnounceWithoutPeers(hasStore: Bool) -> Bool {
     record.nodes.count == 1 || hasStore && (record.nodes.count == 2 || precedingNodes.isEmpty)
   }
 }

@@ -11,11 +11,11 @@ public import NetworkModel
 public struct LoadBalancerAnnouncer: Core, Sendable {
   private let node: String
   private var links: [Link] = []
-  private var records: [IPAddress: BalancerRecord] = [:]
+  private var records: [IPAddress: LoadBalancerAddressRecord] = [:]
   /// The addresses whose load balancer records list this node, in order.
   private var bindings: [AddressBinding] = []
   private var elections: [IPAddress: AnnouncerElection] = [:]
-  private var reporter: LeasedReporter<BalancerReport>
+  private var reporter: LeasedStatusReporter<LoadBalancerNodeReport>
   private var lastStoreContact: Instant?
   private var tickDue: Instant?
   private var calls: UInt64 = 0
@@ -46,7 +46,7 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    case records([IPAddress: BalancerRecord])
+    case records([IPAddress: LoadBalancerAddressRecord])
     case links([Link])
     case bgpFamilies(Set<IPFamily>)
     case frame(EthernetFrame, link: UInt32)
@@ -64,7 +64,8 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
 
   public init(node: String, entropy: UInt64) {
     self.node = node
-    reporter = LeasedReporter(BalancerReport(), at: BalancerReport.storeKey(node))
+    reporter = LeasedStatusReporter(
+      LoadBalancerNodeReport(), at: LoadBalancerNodeReport.storeKey(node))
     random = PRNG(seed: entropy)
   }
 
@@ -176,4 +177,4 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   }
 }
 
-extension BalancerReport: LeasedReport {}
+extension LoadBalancerNodeReport: LeasedStatusReport {}

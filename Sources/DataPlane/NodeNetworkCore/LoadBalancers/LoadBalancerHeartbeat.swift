@@ -50,10 +50,10 @@ extension LoadBalancerHeartbeat {
       guard frame.kind == .heartbeat, try reader.readBytes(Self.magic.count) == Self.magic else {
         return nil
       }
-      let node = try reader.readPrefixed().text
+      let node = try reader.readLengthPrefixed().text
       var statuses: [AddressStatus] = []
       for _ in 0..<(try reader.readVarint()) {
-        guard let address = IPAddress(octets: try reader.readPrefixed().array),
+        guard let address = IPAddress(octets: try reader.readLengthPrefixed().array),
           let term = Int64(exactly: try reader.readVarint())
         else { return nil }
         statuses.append(

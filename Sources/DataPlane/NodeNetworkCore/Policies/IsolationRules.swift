@@ -29,8 +29,8 @@ enum IsolationRules {
     NFTSet("isolated-\(direction.rawValue)", key: [direction.subject])
   }
 
-  static func layout(_ policies: [PolicyRules], family: IPFamily) -> NFTLayout {
-    var layout = NFTLayout(
+  static func setsAndChains(_ policies: [PolicyRules], family: IPFamily) -> NFTTableLayout {
+    var layout = NFTTableLayout(
       sets: [hairpin, isolatedPodSet(.ingress), isolatedPodSet(.egress)],
       chains: [
         makeHookChain("leaving", .egress, .filter(.postrouting, priority: egressPriority)),
@@ -42,7 +42,7 @@ enum IsolationRules {
       var rules: [NFTRule] = direction == .ingress ? [[.sourceIsLocal, .accept]] : []
       if family == .v6 { rules += neighbourDiscovery }
       rules.append([.isMember(hairpin.key, in: hairpin), .accept])
-      rules += policies.compactMap { $0.entryRule(direction) }
+      rules += policies.compactMap { $0.jumpToPolicyChainRule(direction) }
       layout.chains.append(NFTChain(direction.rawValue, rules: rules + [[.drop]]))
     }
     var ports: Set<NFTSet> = []

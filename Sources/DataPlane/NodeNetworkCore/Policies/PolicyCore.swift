@@ -16,7 +16,7 @@ import NetworkModel
 /// process stays in effect. If the kernel has no table and the store does not respond, the disk
 /// cache is used instead of the list.
 public struct PolicyCore: Core, Sendable {
-  private var follower: PolicyFollower
+  private var follower: PolicyWatcher
   private var writers = IPFamily.allCases.map(PolicyTableWriter.init)
   private var pods: [String: LocalPodState] = [:]
   /// The pods that are waiting for `admit`, in arrival order.
@@ -63,7 +63,7 @@ public struct PolicyCore: Core, Sendable {
   public enum KernelCommand: Sendable {
     case apply([NFTChange])
     /// Read the kernel's table, and write the differences from this layout.
-    case synchronize(NFTLayout, elements: [String: [NFTElement]])
+    case synchronize(NFTTableLayout, elements: [String: [NFTElement]])
     case remove
     /// Check whether another process has changed nftables.
     case check
@@ -89,9 +89,9 @@ public struct PolicyCore: Core, Sendable {
 
   /// `nameServers` are the addresses on which this node's DNS server listens.
   public init(nameServers: [IPAddress], entropy: UInt64) {
-    follower = PolicyFollower(entropy: entropy)
-    let pod = PolicyPod.nameServer(at: nameServers)
-    changeTables { $0.setPod(pod, in: pod.namespace, from: .settings) }
+    follower = PolicyWatcher(entropy: entropy)
+    let pod = PolicyPod.syntheticCoreDNSPod(at: nameServers)
+    updateEachTable { $0.setPod(pod, in: pod.namespace, from: .settings) }
   }
 
   public mutating func step(
@@ -165,7 +165,7 @@ public struct PolicyCore: Core, Sendable {
 
   private mutating func apply(_ records: [PolicyRecord]) {
     let hadPolicies = hasPolicies
-    for record in records { changeTables { $0.apply(record) } }
+    for record in records { updateEachTable { $0.apply(record) } }
     if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { updatePod(uid) { _ in } } }
   }
 
@@ -174,7 +174,7 @@ public struct PolicyCore: Core, Sendable {
     body(&pod)
     let old = exchange(&pod.parsed, with: hasPolicies ? Self.parsePod(pod) : nil)
     if let namespace = (old ?? pod.parsed)?.namespace {
-      changeTables { $0.setPod(pod.parsed, in: namespace, from: .agent(uid: uid)) }
+      updateEachTable { $0.setPod(pod.parsed, in: namespace, from: .agent(uid: uid)) }
     }
     pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
   }
@@ -187,7 +187,7 @@ public struct PolicyCore: Core, Sendable {
 
   private var hasPolicies: Bool { writers.contains(where: \.table.hasPolicies) }
 
-  private mutating func changeTables(_ body: (inout PolicyTable) -> Void) {
+  private mutating func updateEachTable(_ body: (inout PolicyTable) -> Void) {
     for index in writers.indices { body(&writers[index].table) }
   }
 

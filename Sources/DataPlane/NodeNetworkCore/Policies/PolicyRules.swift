@@ -45,7 +45,7 @@ struct PolicyRules: Sendable {
 
   /// Returns the rule that sends a selected pod's packets to this policy's chain, or nil if the
   /// policy allows nothing in this direction.
-  func entryRule(_ direction: NetworkPolicy.Direction) -> NFTRule? {
+  func jumpToPolicyChainRule(_ direction: NetworkPolicy.Direction) -> NFTRule? {
     guard policy.rules(direction)?.isEmpty == false else { return nil }
     return [.isMember([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
   }

@@ -19,7 +19,7 @@ struct PolicyTable: Sendable {
   private var activePoliciesMayChange = false
   private var contents = NFTSetContents()
   /// The layout as of the last `takeChanges`.
-  private(set) var layout: NFTLayout
+  private(set) var layout: NFTTableLayout
 
   enum PodSource: Hashable, Sendable {
     case store(name: String)
@@ -31,7 +31,7 @@ struct PolicyTable: Sendable {
 
   init(family: IPFamily) {
     self.family = family
-    layout = IsolationRules.layout([], family: family)
+    layout = IsolationRules.setsAndChains([], family: family)
   }
 
   var hasPolicies: Bool { !policies.isEmpty }
@@ -63,11 +63,11 @@ struct PolicyTable: Sendable {
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
       let new = policy.map {
-        PolicyRules($0, family: family, variant: old?.variant ?? unusedNameVariant(for: $0))
+        PolicyRules($0, family: family, variant: old?.variant ?? unusedNameSuffix(for: $0))
       }
       for case (.agent, let pod) in pods[namespace] ?? [:] {
-        if let old { adjustSubjectCounts(-1, pod, of: old) }
-        if let new { adjustSubjectCounts(1, pod, of: new) }
+        if let old { adjustSelectedPodCounts(-1, pod, of: old) }
+        if let new { adjustSelectedPodCounts(1, pod, of: new) }
       }
       activePoliciesMayChange = true
       policies[namespace, default: [:]][name] = new
@@ -75,7 +75,7 @@ struct PolicyTable: Sendable {
     }
   }
 
-  private func unusedNameVariant(for policy: NetworkPolicy) -> Int {
+  private func unusedNameSuffix(for policy: NetworkPolicy) -> Int {
     let name = PolicyRules.shortName(policy.name)
     guard name != policy.name else { return 0 }
     let colliding = (policies[policy.namespace] ?? [:]).filter {
@@ -92,7 +92,7 @@ struct PolicyTable: Sendable {
       adjustPeerCounts(delta, pod)
       guard case .agent = source else { continue }
       for rules in (policies[namespace] ?? [:]).values {
-        adjustSubjectCounts(delta, pod, of: rules)
+        adjustSelectedPodCounts(delta, pod, of: rules)
       }
     }
     pods[namespace, default: [:]][source] = pod
@@ -105,7 +105,7 @@ struct PolicyTable: Sendable {
     activePoliciesMayChange = false
     let before = layout
     updateActivePolicies()
-    layout = IsolationRules.layout(activePolicies, family: family)
+    layout = IsolationRules.setsAndChains(activePolicies, family: family)
     let removedSets = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
     return layout.changes(from: before) + contents.takeChanges(without: removedSets)
   }
@@ -131,7 +131,9 @@ struct PolicyTable: Sendable {
     (activePolicies, namedPorts) = (desired, ports)
   }
 
-  private mutating func adjustSubjectCounts(_ delta: Int, _ pod: PolicyPod, of rules: PolicyRules) {
+  private mutating func adjustSelectedPodCounts(
+    _ delta: Int, _ pod: PolicyPod, of rules: PolicyRules
+  ) {
     guard rules.policy.selects(pod) else { return }
     let wasEmpty = contents.isEmpty(rules.subjects)
     contents.adjustReferenceCounts(delta, pod.elements, in: rules.subjects)

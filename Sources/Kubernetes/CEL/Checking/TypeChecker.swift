@@ -38,7 +38,7 @@ struct TypeChecker {
       case .map(let entries): checkMap(entries)
       case .structure(let name, let fields): checkStructure(name, fields, at: syntax.offset)
       }
-    let isTooLarge = term.type.componentCount(upTo: Self.typeSizeMax) == Self.typeSizeMax
+    let isTooLarge = term.type.nestedTypeCount(upTo: Self.typeSizeMax) == Self.typeSizeMax
     return isTooLarge
       ? reportError("the type of this expression is too large", at: syntax.offset) : term
   }

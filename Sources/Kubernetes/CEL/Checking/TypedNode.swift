@@ -1,9 +1,9 @@
 /// A node of a type-checked expression, with its names resolved and its type known.
 final class TypedNode: Sendable {
-  let form: Form
+  let form: ExpressionKind
   let type: CELType
 
-  enum Form: Sendable {
+  enum ExpressionKind: Sendable {
     case constant(Value)
     case variable(String)
     /// A loop variable, indexed from the outermost one.
@@ -43,7 +43,7 @@ final class TypedNode: Sendable {
     }
   }
 
-  init(_ form: Form, _ type: CELType) {
+  init(_ form: ExpressionKind, _ type: CELType) {
     self.form = form
     self.type = type
   }

@@ -29,7 +29,7 @@ extension CELEvaluator {
     _ loop: TypedNode.Comprehension, iterations: Int, from slot: Int,
     _ variables: (Int) -> (key: Value, value: Value)
   ) throws(CELRuntimeError) -> Value {
-    var logicalResult = LogicalResult(shortCircuit: loop.kind == .exists)
+    var logicalResult = ShortCircuitAccumulator(shortCircuit: loop.kind == .exists)
     var items: [Value] = []
     var map = ValueMap()
     for iteration in 0..<iterations {
@@ -40,7 +40,7 @@ extension CELEvaluator {
       if let filter = loop.filter, try !boolValue(of: filter) { continue }
       switch loop.kind {
       case .all, .exists:
-        if try logicalResult.becomesDecided(by: boolResult(of: loop.body)) {
+        if try logicalResult.isDecidedAfterCombining(by: boolResult(of: loop.body)) {
           return try logicalResult.value()
         }
       case .existsOne, .filter: if try boolValue(of: loop.body) { items.append(first) }

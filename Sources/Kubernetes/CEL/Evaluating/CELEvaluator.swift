@@ -24,14 +24,14 @@ struct CELEvaluator {
   private static let depthMax = 300
 
   mutating func value(of term: TypedNode) throws(CELRuntimeError) -> Value {
-    let value = try uncheckedValue(of: term)
+    let value = try computeValue(of: term)
     guard value.depth <= Self.depthMax else {
       throw .failed("value is nested deeper than \(Self.depthMax) levels")
     }
     return value
   }
 
-  private mutating func uncheckedValue(of term: TypedNode) throws(CELRuntimeError) -> Value {
+  private mutating func computeValue(of term: TypedNode) throws(CELRuntimeError) -> Value {
     switch term.form {
     case .constant(let value): return value
     case .variable(let name):
@@ -45,8 +45,9 @@ struct CELEvaluator {
       return try selectField(key, of: try value(of: operand), use)
     case .call(let overloads, let operands): return try evaluateCall(overloads, operands)
     case .logic(let shortCircuit, let operands):
-      var logicalResult = LogicalResult(shortCircuit: shortCircuit)
-      for operand in operands where try logicalResult.becomesDecided(by: boolResult(of: operand)) {
+      var logicalResult = ShortCircuitAccumulator(shortCircuit: shortCircuit)
+      for operand in operands
+      where try logicalResult.isDecidedAfterCombining(by: boolResult(of: operand)) {
         break
       }
       return try logicalResult.value()
@@ -140,7 +141,7 @@ struct CELEvaluator {
 
 /// The result of `&&`, `||`, `all` or `exists`. A short-circuiting operand takes precedence over
 /// any error.
-struct LogicalResult {
+struct ShortCircuitAccumulator {
   private let shortCircuit: Bool
   private var outcome: Result<Bool, CELRuntimeError>
 
@@ -151,7 +152,8 @@ struct LogicalResult {
 
   /// Adds an operand, and returns whether the result is final. Throws only if the budget is
   /// exhausted.
-  mutating func becomesDecided(by operand: Result<Bool, CELRuntimeError>) throws(CELRuntimeError)
+  mutating func isDecidedAfterCombining(by operand: Result<Bool, CELRuntimeError>)
+    throws(CELRuntimeError)
     -> Bool
   {
     if operand == .failure(.overBudget) { throw .overBudget }

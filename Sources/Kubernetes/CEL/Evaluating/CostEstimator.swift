@@ -29,13 +29,13 @@ public final class SizeBound: Sendable {
   fileprivate static let unbounded = SizeBound(count: .max)
 
   /// Returns a bound that holds for the values of both.
-  fileprivate static func widest(_ left: SizeBound?, _ right: SizeBound?) -> SizeBound? {
+  fileprivate static func union(_ left: SizeBound?, _ right: SizeBound?) -> SizeBound? {
     guard let left, let right, left !== right else { return left === right ? left : nil }
     // An empty list does not constrain the item bound.
     guard left.count > 0, right.count > 0 else { return left.count > 0 ? left : right }
     return SizeBound(
-      max(left.count, right.count), item: widest(left.item, right.item),
-      key: widest(left.key, right.key))
+      max(left.count, right.count), item: union(left.item, right.item),
+      key: union(left.key, right.key))
   }
 }
 
@@ -74,11 +74,11 @@ struct CostEstimator {
     case .condition(let test, let first, let second):
       let (first, second) = (estimate(first), estimate(second))
       return (
-        estimate(test).cost + max(first.cost, second.cost), .widest(first.bound, second.bound)
+        estimate(test).cost + max(first.cost, second.cost), .union(first.bound, second.bound)
       )
     case .fallback(let first, let second, _):
       let (first, second) = (estimate(first), estimate(second))
-      return (first.cost + second.cost, .widest(first.bound, second.bound))
+      return (first.cost + second.cost, .union(first.bound, second.bound))
     case .list(let elements):
       let items = combinedEstimate(elements.map(\.value))
       let count = Double(elements.count)
@@ -96,7 +96,7 @@ struct CostEstimator {
 
   private mutating func combinedEstimate(_ terms: [TypedNode]) -> Estimate {
     terms.map { estimate($0) }.reduce((0, SizeBound(0))) {
-      ($0.cost + $1.cost, .widest($0.bound, $1.bound))
+      ($0.cost + $1.cost, .union($0.bound, $1.bound))
     }
   }
 
@@ -116,12 +116,12 @@ struct CostEstimator {
       case .joined:
         SizeBound(
           counts[0] * ((bounds[0].item ?? .unbounded).count + (counts.dropFirst().first ?? 0)))
-      case .sum: SizeBound(counts[0] + counts[1], item: .widest(bounds[0].item, bounds[1].item))
+      case .sum: SizeBound(counts[0] + counts[1], item: .union(bounds[0].item, bounds[1].item))
       }
     }
     return (
       operands.reduce(ownCost) { $0 + $1.cost },
-      results.dropFirst().reduce(results[0], SizeBound.widest)
+      results.dropFirst().reduce(results[0], SizeBound.union)
     )
   }
 

@@ -47,8 +47,10 @@ struct FormatString {
 
     /// Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
     private func formattedText(of number: Double) -> String {
-      guard verb == "e", number.isFinite else { return GoFloat.fixed(number, precision: precision) }
-      let parts = GoFloat.scientific(number, precision: precision).split(byte: "e")
+      guard verb == "e", number.isFinite else {
+        return GoFloat.formatFixed(number, precision: precision)
+      }
+      let parts = GoFloat.formatScientific(number, precision: precision).split(byte: "e")
       let superscript = parts[1].compactMap(\.wholeNumberValue).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
       return parts[0] + "×10" + (parts[1].first == "-" ? "⁻" : "") + String(superscript)
     }

@@ -103,8 +103,8 @@ extension FunctionLibrary {
     @Sendable func cidrArgument(_ arguments: Arguments, _ index: Int = 0) -> CIDRValue {
       arguments.opaqueValue(index, CIDRValue.self)
     }
-    addParser("ip", test: "isIP", IPAddressValue.init)
-    addParser("cidr", test: "isCIDR", CIDRValue.init)
+    addParseAndTestFunctions("ip", test: "isIP", IPAddressValue.init)
+    addParseAndTestFunctions("cidr", test: "isCIDR", CIDRValue.init)
     addFunction("ip.isCanonical", [.string], .bool, runtimeCost: Self.scanCost) {
       arguments throws(CELRuntimeError) in
       .bool(try IPAddressValue(arguments.stringValue(0)).description == arguments.stringValue(0))

@@ -26,20 +26,24 @@ public struct AuthorizerQuery: Hashable, Sendable {
 
 /// An expression builds its query with a chain of calls. Each stage has its own type, so that the
 /// checker rejects `authorizer.check('get')`.
-private protocol QueryStage: Sendable {
+private protocol AuthorizerBuilderStage: Sendable {
   static var typeName: String { get }
 }
 
-private enum InitialStage: QueryStage {
+private enum InitialStage: AuthorizerBuilderStage {
   static let typeName = "kubernetes.authorization.Authorizer"
 }
-private enum PathStage: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
-private enum GroupStage: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
-private enum ResourceStage: QueryStage {
+private enum PathCheckStage: AuthorizerBuilderStage {
+  static let typeName = "kubernetes.authorization.PathCheck"
+}
+private enum GroupCheckStage: AuthorizerBuilderStage {
+  static let typeName = "kubernetes.authorization.GroupCheck"
+}
+private enum ResourceCheckStage: AuthorizerBuilderStage {
   static let typeName = "kubernetes.authorization.ResourceCheck"
 }
 
-private struct QueryBuilder<Stage: QueryStage>: OpaqueValue {
+private struct QueryBuilder<Stage: AuthorizerBuilderStage>: OpaqueValue {
   static var typeName: String { Stage.typeName }
 
   let query: AuthorizerQuery
@@ -57,7 +61,7 @@ private struct AuthorizationDecision: OpaqueValue {
 extension CELType {
   public static let authorizer = QueryBuilder<InitialStage>.type
   /// The type of the variable `authorizer.requestResource`.
-  public static let resourceCheck = QueryBuilder<ResourceStage>.type
+  public static let resourceCheck = QueryBuilder<ResourceCheckStage>.type
 }
 
 extension Value {
@@ -69,7 +73,7 @@ extension Value {
   public static func resourceCheck(
     _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
-    .opaque(QueryBuilder<ResourceStage>(query: query, authorizer: authorizer))
+    .opaque(QueryBuilder<ResourceCheckStage>(query: query, authorizer: authorizer))
   }
 }
 
@@ -84,10 +88,10 @@ extension FunctionLibrary {
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizerFunctions() {
-    let (initial, resource) = (InitialStage.self, ResourceStage.self)
-    addQueryMethod(".path", from: initial, to: PathStage.self) { $0.path = $1 }
-    addQueryMethod(".group", from: initial, to: GroupStage.self) { $0.group = $1 }
-    addQueryMethod(".resource", from: GroupStage.self, to: resource) { $0.resource = $1 }
+    let (initial, resource) = (InitialStage.self, ResourceCheckStage.self)
+    addQueryMethod(".path", from: initial, to: PathCheckStage.self) { $0.path = $1 }
+    addQueryMethod(".group", from: initial, to: GroupCheckStage.self) { $0.group = $1 }
+    addQueryMethod(".resource", from: GroupCheckStage.self, to: resource) { $0.resource = $1 }
     addQueryMethod(".subresource", from: resource, to: resource) { $0.subresource = $1 }
     addQueryMethod(".namespace", from: resource, to: resource) { $0.namespace = $1 }
     addQueryMethod(".name", from: resource, to: resource) { $0.name = $1 }
@@ -100,8 +104,8 @@ extension FunctionLibrary {
       let authorizer = arguments.opaqueValue(0, QueryBuilder<InitialStage>.self).authorizer
       return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
     }
-    addCheckFunction(of: PathStage.self)
-    addCheckFunction(of: ResourceStage.self)
+    addCheckFunction(of: PathCheckStage.self)
+    addCheckFunction(of: ResourceCheckStage.self)
     addFunction(".allowed", [AuthorizationDecision.type], .bool) {
       .bool($0.opaqueValue(0, AuthorizationDecision.self).allowReason != nil)
     }
@@ -113,7 +117,7 @@ extension FunctionLibrary {
     addFunction(".error", [AuthorizationDecision.type], .string) { _ in Value("") }
   }
 
-  private mutating func addQueryMethod<From: QueryStage, To: QueryStage>(
+  private mutating func addQueryMethod<From: AuthorizerBuilderStage, To: AuthorizerBuilderStage>(
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
@@ -125,7 +129,7 @@ extension FunctionLibrary {
     }
   }
 
-  private mutating func addCheckFunction<Stage: QueryStage>(of stage: Stage.Type) {
+  private mutating func addCheckFunction<Stage: AuthorizerBuilderStage>(of stage: Stage.Type) {
     addFunction(
       ".check", [QueryBuilder<Stage>.type, .string], AuthorizationDecision.type,
       cost: { _ in Self.checkCost }

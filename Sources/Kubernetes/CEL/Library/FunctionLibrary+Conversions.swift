@@ -68,7 +68,7 @@ extension FunctionLibrary {
       }
       return value
     }
-    let specializer = Overload.Specializer(argument: 0, errorMessage: errorMessage) {
+    let specializer = Overload.ConstantArgumentOptimizer(argument: 0, errorMessage: errorMessage) {
       constant throws(CELRuntimeError) in
       let value = try convert(constant)
       return { _ in value }

@@ -13,7 +13,7 @@ extension FunctionLibrary {
     for extraParameters in [[], [CELType.int]] {
       addRegexFunction(".findAll", extraParameters: extraParameters, .list(.string)) {
         pattern, arguments in
-        let (text, limit) = (arguments.bytesValue(0), arguments.limitValue(2))
+        let (text, limit) = (arguments.bytesValue(0), arguments.limitOrMax(2))
         return Value(pattern.matchRanges(in: text, limit: limit).map { .string(text[$0]) })
       }
     }
@@ -32,7 +32,7 @@ extension FunctionLibrary {
         throw .failed(error.description)
       }
     }
-    let specializer = Overload.Specializer(
+    let specializer = Overload.ConstantArgumentOptimizer(
       argument: 1, errorMessage: "invalid \(name.drop { $0 == "." }) argument"
     ) { constant throws(CELRuntimeError) in
       let pattern = try compile(constant)

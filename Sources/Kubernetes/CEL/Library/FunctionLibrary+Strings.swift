@@ -112,7 +112,7 @@ extension FunctionLibrary {
         resultSize: .split
       ) { arguments in
         let (text, separator) = (arguments.bytesValue(0), arguments.bytesValue(1))
-        let count = arguments.limitValue(2)
+        let count = arguments.limitOrMax(2)
         guard count > 0, !(text.isEmpty && separator.isEmpty) else { return Value([]) }
         let offsets = text.occurrences(of: separator, overlapping: false)
         let cuts = separator.isEmpty ? offsets.dropFirst().dropLast() : offsets[...]
@@ -124,7 +124,7 @@ extension FunctionLibrary {
         runtimeCost: growthCost, resultSize: .atMost(replacedSize)
       ) { arguments in
         let (text, old) = (arguments.bytesValue(0), arguments.bytesValue(1))
-        let offsets = text.occurrences(of: old, overlapping: false).prefix(arguments.limitValue(3))
+        let offsets = text.occurrences(of: old, overlapping: false).prefix(arguments.limitOrMax(3))
         let parts = text.splitParts(around: offsets, ofLength: old.count)
         return .string(Bytes(parts, separator: arguments.bytesValue(2)))
       }

@@ -102,7 +102,7 @@ extension FunctionLibrary {
   }
 
   mutating func addURLFunctions() {
-    addParser("url", test: "isURL", resultSize: .likeFirst, URLValue.init)
+    addParseAndTestFunctions("url", test: "isURL", resultSize: .likeFirst, URLValue.init)
     let parts: [(String, CELType, @Sendable (URLValue) -> Value)] = [
       (".getScheme", .string, { Value($0.scheme) }), (".getHost", .string, { Value($0.host) }),
       (".getHostname", .string, { Value($0.hostName) }), (".getPort", .string, { Value($0.port) }),

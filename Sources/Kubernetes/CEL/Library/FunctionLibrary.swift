@@ -38,7 +38,8 @@ public struct FunctionLibrary: Sendable {
   mutating func addFunction(
     _ name: String, _ parameters: [CELType], _ result: CELType,
     cost: @escaping Overload.SizeFunction = { _ in 1 }, runtimeCost: Overload.ValueCost? = nil,
-    resultSize: Overload.ResultSize = .unknown, specializer: Overload.Specializer? = nil,
+    resultSize: Overload.ResultSize = .unknown,
+    specializer: Overload.ConstantArgumentOptimizer? = nil,
     _ body: @escaping Overload.Body
   ) {
     let overload = Overload(
@@ -50,7 +51,7 @@ public struct FunctionLibrary: Sendable {
 
   /// Adds a function that parses a string into an opaque value, and one that tests whether a string
   /// is valid.
-  mutating func addParser<Kind: OpaqueValue>(
+  mutating func addParseAndTestFunctions<Kind: OpaqueValue>(
     _ name: String, test: String, resultSize: Overload.ResultSize = .atMost { _ in 1 },
     _ parse: @escaping @Sendable (String) throws(CELRuntimeError) -> Kind
   ) {
@@ -88,7 +89,7 @@ struct Overload: Sendable {
   /// An additional cost that depends on the argument values, and so is not part of the estimate.
   var runtimeCost: ValueCost?
   var resultSize = ResultSize.unknown
-  var specializer: Specializer?
+  var specializer: ConstantArgumentOptimizer?
   var body: Body
 
   enum ResultSize: Sendable {
@@ -101,7 +102,7 @@ struct Overload: Sendable {
   }
 
   /// Creates a specialized body for calls in which one argument is a constant.
-  struct Specializer: Sendable {
+  struct ConstantArgumentOptimizer: Sendable {
     let argument: Int
     /// The compile error message if `make` throws. If nil, the thrown error's description is used.
     var errorMessage: String?
@@ -146,7 +147,7 @@ struct Arguments {
   }
 
   /// Returns an optional limit argument, or `Int.max` if it is missing or negative.
-  func limitValue(_ index: Int) -> Int {
+  func limitOrMax(_ index: Int) -> Int {
     index < values.count && intValue(index) >= 0 ? Int(intValue(index)) : .max
   }
 

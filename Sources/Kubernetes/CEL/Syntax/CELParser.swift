@@ -141,7 +141,7 @@ struct CELParser {
 
   private mutating func parseList(at start: Int) throws(Issue) -> SyntaxNode {
     var items: [SyntaxNode.Element] = []
-    while try hasElement(before: "]", isFirst: items.isEmpty) {
+    while try advanceToNextElement(before: "]", isFirst: items.isEmpty) {
       let isOptional = consume("?")
       items.append(.init(value: try parseExpression(), isOptional: isOptional))
     }
@@ -150,7 +150,7 @@ struct CELParser {
 
   private mutating func parseMap(at start: Int) throws(Issue) -> SyntaxNode {
     var entries: [(key: SyntaxNode, SyntaxNode.Element)] = []
-    while try hasElement(before: "}", isFirst: entries.isEmpty) {
+    while try advanceToNextElement(before: "}", isFirst: entries.isEmpty) {
       let (isOptional, key) = (consume("?"), try parseExpression())
       try expect(":")
       entries.append((key, .init(value: try parseExpression(), isOptional: isOptional)))
@@ -160,7 +160,7 @@ struct CELParser {
 
   private mutating func parseStructure(_ type: String, at start: Int) throws(Issue) -> SyntaxNode {
     var fields: [(key: SyntaxNode, SyntaxNode.Element)] = []
-    while try hasElement(before: "}", isFirst: fields.isEmpty) {
+    while try advanceToNextElement(before: "}", isFirst: fields.isEmpty) {
       let (isOptional, tokenOffset) = (consume("?"), offset)
       let key = SyntaxNode(.literal(Value(try parseName())), at: tokenOffset)
       try expect(":")
@@ -171,7 +171,9 @@ struct CELParser {
 
   /// Consumes a comma or the closing bracket, and returns whether an element follows. A trailing
   /// comma is allowed.
-  private mutating func hasElement(before bracket: String, isFirst: Bool) throws(Issue) -> Bool {
+  private mutating func advanceToNextElement(before bracket: String, isFirst: Bool) throws(Issue)
+    -> Bool
+  {
     if isFirst || consume(",") { return !consume(bracket) }
     try expect(bracket)
     return false
@@ -204,7 +206,9 @@ struct CELParser {
     return SyntaxNode(.literal(.int(number)), at: offset)
   }
 
-  private func makeNode(_ form: SyntaxNode.Form, at offset: Int) throws(Issue) -> SyntaxNode {
+  private func makeNode(_ form: SyntaxNode.ExpressionKind, at offset: Int) throws(Issue)
+    -> SyntaxNode
+  {
     let node = SyntaxNode(form, at: offset)
     guard node.height <= Self.heightMax else { throw recursionLimitError(at: offset) }
     return node

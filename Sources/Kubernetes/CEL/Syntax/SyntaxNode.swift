@@ -1,14 +1,14 @@
 /// A node of an expression's syntax tree, before name resolution. Operators are calls: `a + b`
 /// calls `_+_`.
 final class SyntaxNode {
-  let form: Form
+  let form: ExpressionKind
   /// The position at which errors are reported: the operator, a call's bracket, or the first
   /// character.
   let offset: Int
   /// The number of tree levels, including this node.
   let height: Int
 
-  enum Form {
+  enum ExpressionKind {
     case literal(Value)
     case name(String)
     /// `a.b`, or `a.?b` if it is optional.
@@ -26,7 +26,7 @@ final class SyntaxNode {
     let isOptional: Bool
   }
 
-  init(_ form: Form, at offset: Int) {
+  init(_ form: ExpressionKind, at offset: Int) {
     self.form = form
     self.offset = offset
     let parts: [SyntaxNode] =

@@ -102,13 +102,13 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Returns the number of component types, up to a limit. An object's fields do not count.
-  func componentCount(upTo limit: Int) -> Int {
+  func nestedTypeCount(upTo limit: Int) -> Int {
     guard limit > 0 else { return 0 }
     switch self {
-    case .list(let inner), .optional(let inner): return 1 + inner.componentCount(upTo: limit - 1)
+    case .list(let inner), .optional(let inner): return 1 + inner.nestedTypeCount(upTo: limit - 1)
     case .map(let key, let value):
-      let first = 1 + key.componentCount(upTo: limit - 1)
-      return first + value.componentCount(upTo: limit - first)
+      let first = 1 + key.nestedTypeCount(upTo: limit - 1)
+      return first + value.nestedTypeCount(upTo: limit - first)
     default: return 1
     }
   }

@@ -8,7 +8,7 @@ extension Value {
     case .bool(let flag): "\(flag)"
     case .int(let number): "\(number)"
     case .uint(let number): "\(number)"
-    case .double(let number): GoFloat.general(number)
+    case .double(let number): GoFloat.formatGeneral(number)
     case .string(let bytes), .bytes(let bytes): bytes.text
     case .duration(let time):
       (time < 0 ? "-" : "") + "\(time.magnitude / 1_000_000_000)"

@@ -14,7 +14,7 @@ public protocol AddOnService: AnyObject {
   func requiredPermissions(for request: HTTPRequest) -> [AccessPermission]
 
   /// The service may respond immediately or later.
-  func serve(_ call: AddOnCall)
+  func serve(_ call: AddOnRequest)
 }
 
 /// The HTTPS port of an add-on that serves another system's API to holders of the cluster's tokens.
@@ -23,7 +23,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   private let service: any AddOnService
   private let tokens: TokenReviewer
   private let loop: EventLoop
-  private var calls: [HTTPStreamID: AddOnCall] = [:]
+  private var calls: [HTTPStreamID: AddOnRequest] = [:]
 
   struct ListenFailure: Error, CustomStringConvertible {
     let address: SocketAddress
@@ -57,7 +57,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   }
 
   public func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
-    let call = AddOnCall(request, on: stream, owner: self)
+    let call = AddOnRequest(request, on: stream, owner: self)
     calls[stream] = call
     authorize(call) { [service] result in
       switch result {
@@ -101,7 +101,7 @@ public final class AddOnServer: PlainHTTPDelegate {
 
   /// Authorizes a call. The result is dropped if the client disconnects first.
   private func authorize(
-    _ call: AddOnCall, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
+    _ call: AddOnRequest, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
   ) {
     let permissions = service.requiredPermissions(for: call.request)
     guard !permissions.isEmpty else { return completion(.success("")) }

@@ -80,7 +80,7 @@ public final class TokenReviewer {
   private static func review(_ key: CacheKey, by client: APIClient) async -> ReviewResult {
     func createReview(_ group: String, _ kind: String, _ spec: JSONValue) async throws -> JSONValue
     {
-      let address = ObjectAddress("\(group).k8s.io/v1", kind, name: "")
+      let address = APIObjectReference("\(group).k8s.io/v1", kind, name: "")
       return try await client.perform(.create(address, ["spec": spec]))?["status"] ?? [:]
     }
     do {

@@ -10,7 +10,7 @@ public struct IngressPolicy: Hashable, Sendable {
   public var authBackend: IngressRoute.Backend?
   public var upstream = UpstreamSettings()
   /// The hosts that are not reserved for other namespaces.
-  public var scope = HostScope()
+  public var scope = HostPatternSet()
   public var logsAccess = false
   /// The load balancers whose connections begin with a PROXY protocol header.
   public var trustedProxies: [IPRange] = []
@@ -45,7 +45,7 @@ public struct IngressPolicy: Hashable, Sendable {
     upstream.connectSeconds = json["connectSeconds"]?.int64.flatMap { UInt16(exactly: $0) }
     upstream.authority = json["authority"].map(IngressRecord.Certificate.init)
     upstream.client = json["client"].map(IngressRecord.Certificate.init)
-    scope = HostScope(json["scope"])
+    scope = HostPatternSet(json["scope"])
     logsAccess = json["log"] == true
     trustedProxies = json.arrayMember("proxies").compactMap(\.string).flatMap(\.ranges)
   }

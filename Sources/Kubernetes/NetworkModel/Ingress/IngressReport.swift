@@ -9,7 +9,7 @@ public struct IngressReport: Equatable, Sendable {
   /// The reason that haproxy is not serving the records, or nil if it is.
   public var failure: String?
   /// The parts that were skipped, by record name.
-  public var faults: [String: [IngressFault]] = [:]
+  public var faults: [String: [IngressProblem]] = [:]
 
   /// Whether the node understands filters and Gateway routes. Earlier releases do not.
   public private(set) var supportsFilters = true
@@ -28,8 +28,8 @@ public struct IngressReport: Equatable, Sendable {
     supportsFilters = json["filters"] == true
     for member in json["faults"]?.object?.members ?? [] {
       faults[member.name] = member.value.array?.prefix(Self.faultsMax).compactMap { pair in
-        let reason = pair[0]?.string.flatMap(IngressFault.Reason.init)
-        return reason.map { IngressFault($0, pair[1]?.string ?? "") }
+        let reason = pair[0]?.string.flatMap(IngressProblem.Reason.init)
+        return reason.map { IngressProblem($0, pair[1]?.string ?? "") }
       }
     }
   }
@@ -50,7 +50,7 @@ public struct IngressReport: Equatable, Sendable {
 }
 
 /// A problem with an Ingress, which is reported to its owner as an Event.
-public struct IngressFault: Error, Hashable, Sendable {
+public struct IngressProblem: Error, Hashable, Sendable {
   public let reason: Reason
   public let message: String
 
@@ -66,11 +66,11 @@ public struct IngressFault: Error, Hashable, Sendable {
     case overloaded = "Overloaded"
   }
 
-  public static let passwordOverload = IngressFault(
+  public static let passwordOverload = IngressProblem(
     .overloaded,
     "requests returned 503, because too many password checks of this namespace were waiting; "
       + "use cheaper password hashes, or allowlist-source-range")
-  public static let patternOverload = IngressFault(
+  public static let patternOverload = IngressProblem(
     .overloaded,
     "requests returned 503, because the regular expressions of this namespace took too long; "
       + "use fewer or simpler ones")

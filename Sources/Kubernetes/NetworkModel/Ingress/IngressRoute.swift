@@ -17,7 +17,7 @@ public struct IngressRoute: Hashable, Sendable {
   /// The filters that run after those of the record's policy.
   public var filters: [RouteFilter] = []
   /// The hosts that belong to more specific listeners of the same Gateway.
-  public var scope = HostScope()
+  public var scope = HostPatternSet()
   /// The Gateway, as `namespace/name`, or an empty string.
   public var gateway = ""
   /// Whether ingress-nginx would match the prefix as a string, instead of by path segments.
@@ -123,7 +123,7 @@ public struct IngressRoute: Hashable, Sendable {
     }
     conditions = json.arrayMember("conditions").map(RouteCondition.init)
     filters = json.arrayMember("filters").map(RouteFilter.init)
-    scope = HostScope(json["scope"])
+    scope = HostPatternSet(json["scope"])
     gateway = json["gateway"]?.string ?? ""
     (isStringPrefix, blocksHost) = (json["stringPrefix"] == true, json["blocksHost"] == true)
     isLiteralAmongPatterns = json["amongPatterns"] == true

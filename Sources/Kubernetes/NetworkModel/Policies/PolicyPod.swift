@@ -47,7 +47,7 @@ public struct PolicyPod: Equatable, Sendable {
 
   /// Returns a synthetic pod for a node's DNS server. Policies written for Kubernetes allow DNS by
   /// selecting the CoreDNS pods, so it has their namespace and labels.
-  public static func nameServer(at addresses: [IPAddress]) -> PolicyPod {
+  public static func syntheticCoreDNSPod(at addresses: [IPAddress]) -> PolicyPod {
     PolicyPod(
       namespace: "kube-system", addresses: addresses, labels: ["k8s-app": "kube-dns"],
       ports: [
@@ -65,7 +65,7 @@ public struct PolicyPod: Equatable, Sendable {
 
   // MARK: - Store encoding
 
-  /// Reads the value of a `PolicyKey.pod`. Returns nil if it has no address.
+  /// Reads the value of a `NetworkPolicyKey.pod`. Returns nil if it has no address.
   public init?(record: JSONObject, namespace: String) {
     let addresses = record["addresses"].list.compactMap { $0.string.flatMap { IPAddress($0) } }
     guard !addresses.isEmpty else { return nil }

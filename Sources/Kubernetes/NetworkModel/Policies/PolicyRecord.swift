@@ -7,7 +7,7 @@ public enum PolicyRecord: Equatable, Sendable {
   case pod(namespace: String, name: String, PolicyPod?)
   case namespace(String, labels: [String: String]?)
 
-  public init(_ key: PolicyKey, value: JSONObject?) {
+  public init(_ key: NetworkPolicyKey, value: JSONObject?) {
     switch key {
     case .policy(let namespace, let name):
       let policy = value?["spec"].map { NetworkPolicy(namespace: namespace, name: name, spec: $0) }

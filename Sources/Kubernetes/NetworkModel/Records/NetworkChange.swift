@@ -8,7 +8,7 @@ public enum NetworkChange: Hashable, Sendable {
   case endpoints(ServiceName, slice: String, EndpointsRecord?)
   case node(String, NodeRecord?)
 
-  public init(removing key: NetworkKey) {
+  public init(removing key: NetworkRecordKey) {
     switch key {
     case .service(let name): self = .service(name, nil)
     case .endpoints(let name, let slice): self = .endpoints(name, slice: slice, nil)
@@ -17,7 +17,7 @@ public enum NetworkChange: Hashable, Sendable {
   }
 
   /// Decodes the value that the store holds at a key.
-  public init(key: NetworkKey, value: Bytes) throws(RecordError) {
+  public init(key: NetworkRecordKey, value: Bytes) throws(RecordError) {
     var reader = try RecordReader(value)
     switch key {
     case .service(let name): self = .service(name, try ServiceRecord(from: &reader))
@@ -45,7 +45,7 @@ public enum NetworkChange: Hashable, Sendable {
     }
   }
 
-  public var key: NetworkKey {
+  public var key: NetworkRecordKey {
     switch self {
     case .service(let name, _): .service(name)
     case .endpoints(let name, let slice, _): .endpoints(name, slice: slice)

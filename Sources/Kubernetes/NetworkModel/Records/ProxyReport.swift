@@ -10,7 +10,7 @@ public struct ProxyReport: Equatable, Sendable {
   public var failure: String?
   /// Non-fatal problems, such as a node that has no route.
   public var problems: [String] = []
-  /// The revision up to which the kernel has all changes. It advances only when a `DrainKey`
+  /// The revision up to which the kernel has all changes. It advances only when a `EndpointDrainKey`
   /// requests it.
   public private(set) var acknowledged: Int64 = 0
   /// The number of times that this process has reverted another program's changes to the kernel.
@@ -29,7 +29,7 @@ public struct ProxyReport: Equatable, Sendable {
 
   public static func storeKey(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/proxy") }
 
-  public mutating func acknowledge(_ revision: Int64) {
+  public mutating func acknowledgeRevision(_ revision: Int64) {
     acknowledged = max(acknowledged, revision)
   }
 

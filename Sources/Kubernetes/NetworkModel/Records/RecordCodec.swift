@@ -92,7 +92,7 @@ extension Bool: RecordField {
 
 extension String: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
-    do { self = try reader.source.readPrefixed().text } catch { throw reader.malformed }
+    do { self = try reader.source.readLengthPrefixed().text } catch { throw reader.malformed }
   }
 
   func write(to writer: inout RecordWriter) { writer.buffer.write(prefixed: Bytes(self)) }

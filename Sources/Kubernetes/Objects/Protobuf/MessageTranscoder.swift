@@ -221,7 +221,7 @@ struct MessageTranscoder {
   /// Supports only ASCII without escapes, for which `MessageEncoder` sorts map keys by their bytes.
   private mutating func consumeMemberName() throws(UnsupportedText) -> Range<Int> {
     guard consume("\"") else { throw UnsupportedText() }
-    let name = position..<text.plainTextEnd(from: position)
+    let name = position..<text.endOfUnescapedASCII(from: position)
     position = name.upperBound
     guard consume("\""), consume(":") else { throw UnsupportedText() }
     return name

@@ -17,7 +17,7 @@ public struct AlwaysSerializedFields: Sendable {
 
   private struct NestedField: Sendable {
     let name: String
-    let shape: TypeShape
+    let shape: NestedObjectLayout
   }
 
   private let schema: Schema
@@ -34,7 +34,9 @@ public struct AlwaysSerializedFields: Sendable {
           Self.zeroValue(of: field, schema).map { JSONObject.Member(name: field.name, value: $0) }
         },
         nested: type.fields.compactMap { field in
-          TypeShape(field.type, typeIndices).map { NestedField(name: field.name, shape: $0) }
+          NestedObjectLayout(field.type, typeIndices).map {
+            NestedField(name: field.name, shape: $0)
+          }
         })
     }
     // A type must be traversed if it has such fields or contains a type that must be. Types can be
@@ -86,12 +88,12 @@ public struct AlwaysSerializedFields: Sendable {
       object[field.name] = field.value
       isChanged = true
     }
-    if !isChanged { object.recordPassing(check: check) }
+    if !isChanged { object.recordPassed(check: check) }
     return isChanged
   }
 
   /// Returns the value with its missing fields added, or nil if none was missing.
-  private func addingMissingFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+  private func addingMissingFields(_ value: JSONValue, _ shape: NestedObjectLayout) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(var object)):
       return addMissingFields(&object, type) ? .object(object) : nil

@@ -10,7 +10,7 @@ public struct EmptyFieldRemover: Sendable {
 
   private struct FieldRule: Sendable {
     let omitted: OmittedValue
-    let shape: TypeShape?
+    let shape: NestedObjectLayout?
   }
 
   /// The empty value that is omitted, in addition to null.
@@ -43,7 +43,7 @@ public struct EmptyFieldRemover: Sendable {
     }
     fields = schema.types.map { type in
       type.fields.map {
-        FieldRule(omitted: OmittedValue($0), shape: TypeShape($0.type, typeIndices))
+        FieldRule(omitted: OmittedValue($0), shape: NestedObjectLayout($0.type, typeIndices))
       }
     }
   }
@@ -83,11 +83,11 @@ public struct EmptyFieldRemover: Sendable {
         members?.append(member)
       }
     }
-    if members == nil { object.recordPassing(check: check) }
+    if members == nil { object.recordPassed(check: check) }
     return members.map(JSONObject.init(distinct:))
   }
 
-  private func withoutEmptyFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+  private func withoutEmptyFields(_ value: JSONValue, _ shape: NestedObjectLayout) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(let object)):
       return withoutEmptyFields(object, type).map(JSONValue.object)

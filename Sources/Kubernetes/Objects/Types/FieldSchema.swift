@@ -4,7 +4,7 @@ public import JSON
 public final class FieldSchema: Sendable {
   public let name: String
   public let type: FieldType
-  public let wire: WireLocation
+  public let wire: ProtobufLocation
   /// The protobuf type, if `type` does not determine it.
   public let wireType: String?
   public let isRequired: Bool
@@ -27,7 +27,7 @@ public final class FieldSchema: Sendable {
   public let allowed: [String]
 
   init(
-    name: String, type: FieldType, wire: WireLocation, wireType: String?, isRequired: Bool,
+    name: String, type: FieldType, wire: ProtobufLocation, wireType: String?, isRequired: Bool,
     isPointer: Bool, omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?,
     patch: PatchStrategy, mergeKey: String?, defaultValue: JSONValue?, allowed: [String]
   ) {
@@ -38,7 +38,7 @@ public final class FieldSchema: Sendable {
   }
 
   /// The location of the field in the protobuf message.
-  public enum WireLocation: Equatable, Sendable {
+  public enum ProtobufLocation: Equatable, Sendable {
     case number(Int)
     /// A path of field numbers. All but the last are messages that JSON inlines.
     case nested([Int])

@@ -84,13 +84,13 @@ public final class TypeSchema: Sendable {
   }
 
   /// A check of an object against its type. Objects that share a subtree share its result.
-  enum CheckKind: UInt16 {
+  enum CachedCheckKind: UInt16 {
     case decodable = 1
     case valid, withoutEmptyFields, withAlwaysWrittenFields
   }
 
   /// Returns the number that identifies this type and check in `JSONObject.hasPassed`.
-  func cacheKey(of check: CheckKind) -> UInt16 { number * 4 + check.rawValue }
+  func cacheKey(of check: CachedCheckKind) -> UInt16 { number * 4 + check.rawValue }
 
   /// How JSON writes a value of the type.
   public enum JSONForm: String, Hashable, Sendable {

@@ -14,10 +14,11 @@ extension TypeSchema {
   /// Does the same as `roundTripped`, but leaves nulls as they are.
   public func canonicalized(_ object: JSONObject) -> JSONObject {
     guard object.mayBeNonCanonical(under: "") else { return object }
-    return LeafRewriter(canonicalForm: Self.canonicalForm).applied(to: object, self) ?? object
+    return FormattedStringRewriter(canonicalForm: Self.canonicalForm).applied(to: object, self)
+      ?? object
   }
 
-  private static func canonicalForm(_ leaf: SchemaLeaf, _ text: String) -> String? {
+  private static func canonicalForm(_ leaf: FormattedStringType, _ text: String) -> String? {
     switch leaf {
     case .quantity: Quantity(text)?.description
     case .bytes:
@@ -35,14 +36,16 @@ extension TypeSchema {
 
   /// Returns the object with every quantity as an integer number of billionths, so that objects
   /// with the same amounts are equal (apiequality.Semantic).
-  public func withPlainQuantities(_ object: JSONObject) -> JSONObject {
-    let rule = LeafRewriter { leaf, text in leaf == .quantity ? Quantity(text)?.plainText : nil }
+  public func withQuantitiesInNanoUnits(_ object: JSONObject) -> JSONObject {
+    let rule = FormattedStringRewriter { leaf, text in
+      leaf == .quantity ? Quantity(text)?.plainText : nil
+    }
     return rule.applied(to: object, self) ?? object
   }
 }
 
 /// A string type that has more than one form for the same value.
-enum SchemaLeaf {
+enum FormattedStringType {
   case bytes
   case time
   case microTime
@@ -51,9 +54,9 @@ enum SchemaLeaf {
 
 /// Rewrites the leaf values of an object, guided by its type. The methods return nil if nothing
 /// changes, to avoid copies.
-private struct LeafRewriter {
+private struct FormattedStringRewriter {
   /// Returns the new text of a leaf, or nil to leave it unchanged.
-  let canonicalForm: (SchemaLeaf, String) -> String?
+  let canonicalForm: (FormattedStringType, String) -> String?
 
   func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
     var result: JSONObject?
@@ -69,14 +72,14 @@ private struct LeafRewriter {
 
   private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue? {
     switch (type, value) {
-    case (.bytes, .string(let text)): return rewrittenLeaf(.bytes, text)
+    case (.bytes, .string(let text)): return rewrittenString(.bytes, text)
     case (.object(let name), _):
       guard let type = Schema.kubernetes.type(name) else { return nil }
       switch (type.form, value) {
       case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
-      case (.time, .string(let text)): return rewrittenLeaf(.time, text)
-      case (.microTime, .string(let text)): return rewrittenLeaf(.microTime, text)
-      case (.quantity, .string(let text)): return rewrittenLeaf(.quantity, text)
+      case (.time, .string(let text)): return rewrittenString(.time, text)
+      case (.microTime, .string(let text)): return rewrittenString(.microTime, text)
+      case (.quantity, .string(let text)): return rewrittenString(.quantity, text)
       case (.quantity, .number):
         return Quantity(json: value).flatMap { canonicalForm(.quantity, $0.description) }.map(
           JSONValue.string)
@@ -88,7 +91,7 @@ private struct LeafRewriter {
     }
   }
 
-  private func rewrittenLeaf(_ leaf: SchemaLeaf, _ text: String) -> JSONValue? {
+  private func rewrittenString(_ leaf: FormattedStringType, _ text: String) -> JSONValue? {
     guard let other = canonicalForm(leaf, text), !other.hasSameBytes(of: text) else { return nil }
     return .string(other)
   }

@@ -137,7 +137,7 @@ enum SchemaReader {
     func makeFieldSchema(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
       FieldSchema(
         name: string(words[1]), type: parseFieldType(words[2]),
-        wire: parseWireLocation(string(words[3])), wireType: wireType, isRequired: isRequired,
+        wire: parseProtobufLocation(string(words[3])), wireType: wireType, isRequired: isRequired,
         isPointer: isPointer, omitsEmpty: omitsEmpty, omitsZero: omitsZero,
         list: list.map(listKind), isAtomic: isAtomic, patch: patch, mergeKey: mergeKey,
         defaultValue: defaultValue, allowed: allowed)
@@ -153,7 +153,7 @@ enum SchemaReader {
     }
   }
 
-  private static func parseWireLocation(_ text: String) -> FieldSchema.WireLocation {
+  private static func parseProtobufLocation(_ text: String) -> FieldSchema.ProtobufLocation {
     if text == "envelope" { return .envelope }
     if text == "-" { return .none }
     let numbers = text.split(byte: ".").map { part in

@@ -55,7 +55,7 @@ public struct SchemaValidator {
     let number = type.cacheKey(of: onlyDecodes ? .decodable : .valid)
     if object.hasPassed(check: number) { return }
     checkMembers(of: object, type)
-    if problems.isEmpty { object.recordPassing(check: number) }
+    if problems.isEmpty { object.recordPassed(check: number) }
   }
 
   private mutating func checkMembers(of object: JSONObject, _ type: TypeSchema) {
@@ -90,7 +90,7 @@ public struct SchemaValidator {
       return
     case (.object(let name), _):
       guard let type = schema.type(name) else { return }
-      checkForm(value, type, location)
+      checkJSONForm(value, type, location)
     case (.list(let element), .array(let elements)):
       for (index, value) in elements.enumerated() {
         path.append(.index(index))
@@ -111,8 +111,9 @@ public struct SchemaValidator {
     }
   }
 
-  private mutating func checkForm(_ value: JSONValue, _ type: TypeSchema, _ location: FieldLocation)
-  {
+  private mutating func checkJSONForm(
+    _ value: JSONValue, _ type: TypeSchema, _ location: FieldLocation
+  ) {
     switch (type.form, value) {
     case (.fields, .object(let object)): check(object, type)
     case (.any, _), (.anyObject, .object), (.schemaOrBoolean, .bool): return

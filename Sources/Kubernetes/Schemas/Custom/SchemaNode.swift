@@ -32,9 +32,9 @@ final class SchemaNode: Sendable {
 
   /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
   struct Properties {
-    let nodes: [ExactString: SchemaNode]
+    let nodes: [ByteComparedString: SchemaNode]
 
-    subscript(name: String) -> SchemaNode? { nodes[ExactString(name)] }
+    subscript(name: String) -> SchemaNode? { nodes[ByteComparedString(name)] }
   }
 
   enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
@@ -63,7 +63,8 @@ final class SchemaNode: Sendable {
       (name: $0.name, node: SchemaNode($0.value.object ?? JSONObject()))
     }
     properties = Properties(
-      nodes: Dictionary(fields.map { (ExactString($0.name), $0.node) }) { first, _ in first })
+      nodes: Dictionary(fields.map { (ByteComparedString($0.name), $0.node) }) { first, _ in first }
+    )
     defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
     required = source.stringArrayMember("required")
     entries = source["additionalProperties"]?.object.map { SchemaNode($0) }

@@ -11,11 +11,11 @@ public import Objects
 /// A conversion sets `apiVersion`, unless the definition has a webhook. Only an API server can call
 /// the webhook, and it does so before it calls these methods.
 public final class CustomKindVersion: KindDefinition {
-  public let version: DefinitionVersion
+  public let version: CRDVersion
   public let definition: ParsedResourceDefinition
   public let apiVersion: String
 
-  init(_ version: DefinitionVersion, of definition: ParsedResourceDefinition) {
+  init(_ version: CRDVersion, of definition: ParsedResourceDefinition) {
     self.version = version
     self.definition = definition
     apiVersion = "\(definition.group)/\(version.name)"
@@ -43,11 +43,11 @@ public final class CustomKindVersion: KindDefinition {
   /// Returns a stored object as it is served in this version.
   public func servedForm(_ stored: JSONObject) -> JSONObject {
     let object = normalizedFromStorage(stored)
-    return object["apiVersion"]?.string == apiVersion ? object : converted(object)
+    return object["apiVersion"]?.string == apiVersion ? object : convertedToThisVersion(object)
   }
 
   /// Returns an object converted to this version, without the fields that this version lacks.
-  public func converted(_ object: JSONObject) -> JSONObject {
+  public func convertedToThisVersion(_ object: JSONObject) -> JSONObject {
     var object = object
     object["apiVersion"] = .string(apiVersion)
     return version.pruned(object)
@@ -96,7 +96,7 @@ extension Kind {
 extension StoredObject {
   /// Returns the same revision of a custom object, with new content and a kind that references its
   /// definition.
-  public func retyped(as kind: Kind, _ json: JSONObject) -> StoredObject {
+  public func withKindAndContent(as kind: Kind, _ json: JSONObject) -> StoredObject {
     guard let key = objectKey else { return self }
     return StoredObject(
       key: .object(ObjectKey(kind, namespace: key.namespace, name: key.name)), json: json,

@@ -33,7 +33,7 @@ public final class CustomResource: Sendable {
   }
 
   private static func subresources(
-    of version: DefinitionVersion, _ kind: Kind
+    of version: CRDVersion, _ kind: Kind
   ) -> [Resource.Subresource] {
     let verbs = ["get", "patch", "update"]
     var subresources: [Resource.Subresource] = []

@@ -14,8 +14,8 @@ public final class ParsedResourceDefinition: Sendable {
   public let accepted: CustomResourceNames
   public let isEstablished: Bool
   /// The versions in discovery order, the preferred one first.
-  public let versions: [DefinitionVersion]
-  public let storage: DefinitionVersion?
+  public let versions: [CRDVersion]
+  public let storage: CRDVersion?
   /// `spec.conversion.webhook`. Without a webhook, versions differ only in their `apiVersion`.
   public let webhook: JSONObject?
 
@@ -27,13 +27,13 @@ public final class ParsedResourceDefinition: Sendable {
     let json = object.json
     let (spec, status) = (json["spec"], json["status"])
     let name = object.objectKey?.name ?? ""
-    group = APITypes.group(ofDefinition: name) ?? ""
+    group = APIResourceRegistry.group(ofDefinition: name) ?? ""
     plural = String(name.prefix { $0 != "." })
     isNamespaced = spec?["scope"] != "Cluster"
     requested = CustomResourceNames(spec?["names"])
     accepted = CustomResourceNames(status?["acceptedNames"])
     versions = (spec?["versions"]?.array ?? []).enumerated()
-      .map { DefinitionVersion($1, at: $0, of: object) }
+      .map { CRDVersion($1, at: $0, of: object) }
       .sorted { VersionOrder.isBefore($0.name, $1.name) }
     storage = versions.first(where: \.isStored)
     let hasEstablishedCondition = (status?["conditions"]?.array ?? []).contains {

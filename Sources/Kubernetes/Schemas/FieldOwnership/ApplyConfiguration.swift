@@ -14,18 +14,18 @@ public enum ApplyConfiguration {
     throws(AtomicFieldError) -> JSONObject
   {
     let walker = FieldWalker(shapes: .forKind(kind))
-    let shape = walker.shapes.shape(of: kind)
+    let shape = walker.shapes.mergeSchema(of: kind)
     try rejectAtomicFields(.object(configuration), shape, at: "", walker)
     return walker.merged(configuration, into: object, shape)
   }
 
   private static func rejectAtomicFields(
-    _ value: JSONValue, _ shape: MergeShape, at path: String, _ walker: FieldWalker
+    _ value: JSONValue, _ shape: MergeSchema, at path: String, _ walker: FieldWalker
   ) throws(AtomicFieldError) {
-    switch (walker.childShapes(shape, value), value) {
+    switch (walker.childSchemas(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       for member in object.members {
-        let shape = fields?.shape(of: member.name) ?? rest
+        let shape = fields?.mergeSchema(of: member.name) ?? rest
         try rejectAtomicFields(member.value, shape, at: "\(path).\(member.name)", walker)
       }
     case (.elements(_, let element), .array(let values)):

@@ -12,7 +12,7 @@ struct ApplyConfigurationValidator {
   /// Returns the error message, or nil if the configuration is valid. Several errors are listed on
   /// separate lines.
   static func validationError(
-    in object: JSONObject, _ shape: MergeShape, _ walker: FieldWalker
+    in object: JSONObject, _ shape: MergeSchema, _ walker: FieldWalker
   ) -> String? {
     var check = ApplyConfigurationValidator(walker: walker)
     check.check(.object(object), shape)
@@ -26,7 +26,7 @@ struct ApplyConfigurationValidator {
   /// Whether the object is of a custom kind, whose values Kubernetes formats differently in errors.
   private var isCustom: Bool { walker.shapes.root != nil }
 
-  private mutating func check(_ value: JSONValue, _ shape: MergeShape) {
+  private mutating func check(_ value: JSONValue, _ shape: MergeSchema) {
     guard !value.isNull, problems.count < Self.problemsMax else { return }
     switch shape {
     case .leaf(let leaf): checkLeaf(value, leaf)
@@ -38,7 +38,7 @@ struct ApplyConfigurationValidator {
     }
   }
 
-  private mutating func checkLeaf(_ value: JSONValue, _ leaf: MergeShape.Leaf) {
+  private mutating func checkLeaf(_ value: JSONValue, _ leaf: MergeSchema.Leaf) {
     switch leaf {
     case .string: if value.string == nil { reportProblem("expected string, got \(value.goValue)") }
     case .boolean: if value.bool == nil { reportProblem("expected boolean, got \(value.goValue)") }
@@ -59,10 +59,10 @@ struct ApplyConfigurationValidator {
     }
   }
 
-  private mutating func checkFields(_ value: JSONValue, _ fields: MergeShapes.StructFields) {
+  private mutating func checkFields(_ value: JSONValue, _ fields: MergeSchemaTable.StructFields) {
     guard let object = value.object else { return reportExpectedMap(value) }
     for member in object.members {
-      if let shape = fields.shape(of: member.name) {
+      if let shape = fields.mergeSchema(of: member.name) {
         checkChild(.field(member.name), member.value, shape)
       } else if !fields.preservesUnknownFields {
         path.append(.field(member.name))
@@ -72,13 +72,13 @@ struct ApplyConfigurationValidator {
     }
   }
 
-  private mutating func checkMap(_ value: JSONValue, _ element: MergeShape) {
+  private mutating func checkMap(_ value: JSONValue, _ element: MergeSchema) {
     guard let object = value.object else { return reportExpectedMap(value) }
     for member in object.members { checkChild(.field(member.name), member.value, element) }
   }
 
   private mutating func checkElements(
-    _ value: JSONValue, keys: [MergeShape.ListMapKey]?, _ shape: MergeShape
+    _ value: JSONValue, keys: [MergeSchema.ListMapKey]?, _ shape: MergeSchema
   ) {
     guard let elements = value.array else { return reportExpectedList(value) }
     var seen: Set<PathElement> = []
@@ -94,7 +94,7 @@ struct ApplyConfigurationValidator {
     }
   }
 
-  private static func invalidElementMessage(_ value: JSONValue, _ keys: [MergeShape.ListMapKey]?)
+  private static func invalidElementMessage(_ value: JSONValue, _ keys: [MergeSchema.ListMapKey]?)
     -> String
   {
     let list = "associative list"
@@ -117,7 +117,7 @@ struct ApplyConfigurationValidator {
       + "(and doesn't have default value)"
   }
 
-  private mutating func checkChild(_ element: PathElement, _ value: JSONValue, _ shape: MergeShape)
+  private mutating func checkChild(_ element: PathElement, _ value: JSONValue, _ shape: MergeSchema)
   {
     path.append(element)
     check(value, shape)

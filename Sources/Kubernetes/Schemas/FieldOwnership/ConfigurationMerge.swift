@@ -4,23 +4,24 @@ import JSON
 extension FieldWalker {
   /// Returns the live object with the configuration's fields merged into it (structured-merge-diff
   /// Merge).
-  func merged(_ configuration: JSONObject, into live: JSONObject, _ shape: MergeShape) -> JSONObject
+  func merged(_ configuration: JSONObject, into live: JSONObject, _ shape: MergeSchema)
+    -> JSONObject
   {
     merged(.object(configuration), into: .object(live), shape).object ?? live
   }
 
   private func merged(
-    _ applied: JSONValue, into live: JSONValue, _ shape: MergeShape
+    _ applied: JSONValue, into live: JSONValue, _ shape: MergeSchema
   ) -> JSONValue {
     // A null specifies no entries, so it leaves those of other managers in place.
     if applied.isNull, isGranular(shape), !live.isEmptyContainer { return live }
-    switch (childShapes(shape, applied), applied) {
+    switch (childSchemas(shape, applied), applied) {
     case (.members(let fields, let rest), .object(let applied)):
-      guard childShapes(shape, live) != nil, var result = live.object else {
+      guard childSchemas(shape, live) != nil, var result = live.object else {
         return .object(applied)
       }
       for member in applied.members {
-        let shape = fields?.shape(of: member.name) ?? rest
+        let shape = fields?.mergeSchema(of: member.name) ?? rest
         result[member.name] =
           result[member.name].map { merged(member.value, into: $0, shape) } ?? member.value
       }
@@ -34,8 +35,8 @@ extension FieldWalker {
   /// Merges two lists. Elements in both follow the order of the configuration. An element that is
   /// only in the live list stays before the shared element that followed it.
   private func merged(
-    _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.ListMapKey]?,
-    _ element: MergeShape
+    _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeSchema.ListMapKey]?,
+    _ element: MergeSchema
   ) -> [JSONValue] {
     var positions: [PathElement: Int] = [:]
     for (index, value) in applied.enumerated() {
@@ -73,15 +74,15 @@ extension FieldWalker {
   /// Removes these fields and everything below them. A map or list that loses its last entry
   /// becomes null, so a manager that owns the field itself keeps it (structured-merge-diff
   /// RemoveItems).
-  func removing(_ fields: FieldSet, from object: JSONObject, _ shape: MergeShape) -> JSONObject {
+  func removing(_ fields: FieldSet, from object: JSONObject, _ shape: MergeSchema) -> JSONObject {
     guard !fields.isEmpty else { return object }
     return removing(fields, from: .object(object), shape)?.object ?? JSONObject()
   }
 
   private func removing(
-    _ removed: FieldSet, from value: JSONValue, _ shape: MergeShape
+    _ removed: FieldSet, from value: JSONValue, _ shape: MergeSchema
   ) -> JSONValue? {
-    switch (childShapes(shape, value), value) {
+    switch (childSchemas(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       var result: [JSONObject.Member] = []
       for member in object.members {
@@ -90,7 +91,7 @@ extension FieldWalker {
           continue
         }
         guard !node.isMember else { continue }
-        let shape = fields?.shape(of: member.name) ?? rest
+        let shape = fields?.mergeSchema(of: member.name) ?? rest
         let remainder = removing(node.children, from: member.value, shape) ?? .null
         result.append(JSONObject.Member(name: member.name, value: remainder))
       }
@@ -110,8 +111,8 @@ extension FieldWalker {
 
   /// Adds the struct fields that lead to a member: the owner of `spec.replicas` also holds `spec`,
   /// but the owner of a map entry does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
-  func includingParentFields(_ set: FieldSet, _ shape: MergeShape) -> FieldSet {
-    let (fields, rest): (MergeShapes.StructFields?, MergeShape) =
+  func includingParentFields(_ set: FieldSet, _ shape: MergeSchema) -> FieldSet {
+    let (fields, rest): (MergeSchemaTable.StructFields?, MergeSchema) =
       switch shape {
       case .fields(let index): (shapes[index], .unknown)
       case .map(let element), .list(_, let element): (nil, element)
@@ -120,8 +121,8 @@ extension FieldWalker {
     return FieldSet(
       set.nodes.map { node in
         guard !node.children.isEmpty else { return node }
-        var fieldShape: MergeShape?
-        if case .field(let name) = node.element { fieldShape = fields?.shape(of: name) }
+        var fieldShape: MergeSchema?
+        if case .field(let name) = node.element { fieldShape = fields?.mergeSchema(of: name) }
         return FieldSet.Node(
           node.element, isMember: node.isMember || fieldShape != nil,
           children: includingParentFields(node.children, fieldShape ?? rest))

@@ -8,7 +8,7 @@ struct FieldComparison: Equatable {
 
   var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
 
-  init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walker: FieldWalker) {
+  init(from old: JSONObject, to new: JSONObject, _ shape: MergeSchema, _ walker: FieldWalker) {
     let difference = ValueComparer(walker: walker).compareMembers(
       old, new, fields: walker.structFields(shape), of: .unknown)
     changed = difference.changed
@@ -23,16 +23,16 @@ struct FieldComparison: Equatable {
     return rest
   }
 
-  func keeping(_ included: FieldSet) -> FieldComparison {
+  func keepingOnly(_ included: FieldSet) -> FieldComparison {
     var rest = self
-    rest.changed = changed.keeping(included)
-    rest.removed = removed.keeping(included)
+    rest.changed = changed.keepingOnly(included)
+    rest.removed = removed.keepingOnly(included)
     return rest
   }
 }
 
 extension FieldWalker {
-  fileprivate func structFields(_ shape: MergeShape) -> MergeShapes.StructFields? {
+  fileprivate func structFields(_ shape: MergeSchema) -> MergeSchemaTable.StructFields? {
     if case .fields(let index) = shape { shapes[index] } else { nil }
   }
 }
@@ -71,28 +71,29 @@ private struct ValueComparer {
   }
 
   func compareMembers(
-    _ old: JSONObject, _ new: JSONObject, fields: MergeShapes.StructFields?, of rest: MergeShape
+    _ old: JSONObject, _ new: JSONObject, fields: MergeSchemaTable.StructFields?,
+    of rest: MergeSchema
   ) -> Difference {
     var parts = DifferenceCollector()
     for member in new.members {
       let before = old[member.name]
       guard before != member.value else { continue }
-      let shape = fields?.shape(of: member.name) ?? rest
+      let shape = fields?.mergeSchema(of: member.name) ?? rest
       parts.add(.field(member.name), compare(before, member.value, shape))
     }
     for member in old.members where new[member.name] == nil {
-      let shape = fields?.shape(of: member.name) ?? rest
+      let shape = fields?.mergeSchema(of: member.name) ?? rest
       parts.add(.field(member.name), compare(member.value, nil, shape))
     }
     return parts.difference
   }
 
-  private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape) -> Difference {
+  private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema) -> Difference {
     // Most of an object is unchanged, which an equality check detects without a traversal.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     if isEmpty { return compareLeaves(old, new) }
-    guard let children = commonChildShapes(old, new, shape) else {
+    guard let children = commonChildSchemas(old, new, shape) else {
       var difference = compareLeaves(old, new)
       // A value without a schema can change between a map and a scalar, with all of its entries.
       if case .unknown = shape {
@@ -126,15 +127,15 @@ private struct ValueComparer {
 
   /// Returns how to descend into both values, or nil if they are compared atomically. A null
   /// matches any form.
-  private func commonChildShapes(
-    _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape
-  ) -> FieldWalker.ChildShapes? {
+  private func commonChildSchemas(
+    _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema
+  ) -> FieldWalker.ChildSchemas? {
     switch (nonNull(old), nonNull(new)) {
     case (nil, nil): return nil
-    case (let value?, nil), (nil, let value?): return walker.childShapes(shape, value)
+    case (let value?, nil), (nil, let value?): return walker.childSchemas(shape, value)
     case (let old?, let new?):
-      guard walker.childShapes(shape, old) != nil else { return nil }
-      return walker.childShapes(shape, new)
+      guard walker.childSchemas(shape, old) != nil else { return nil }
+      return walker.childSchemas(shape, new)
     }
   }
 
@@ -144,7 +145,8 @@ private struct ValueComparer {
   }
 
   private func compareElements(
-    _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.ListMapKey]?, _ element: MergeShape
+    _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeSchema.ListMapKey]?,
+    _ element: MergeSchema
   ) -> Difference {
     var before = walker.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
     var after = walker.elements(new, keys: keys).sorted { $0.path < $1.path }[...]

@@ -151,11 +151,12 @@ extension FieldSet {
   }
 
   /// Returns only these paths and everything below them.
-  public func keeping(_ other: FieldSet) -> FieldSet {
+  public func keepingOnly(_ other: FieldSet) -> FieldSet {
     combined(with: other) { left, right in
       guard let left, let right else { return nil }
       guard !right.isMember else { return left }
-      return Node(left.element, isMember: false, children: left.children.keeping(right.children))
+      return Node(
+        left.element, isMember: false, children: left.children.keepingOnly(right.children))
     }
   }
 

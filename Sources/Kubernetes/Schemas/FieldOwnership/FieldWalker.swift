@@ -3,20 +3,20 @@ import JSON
 /// Traverses a value according to its merge shape. Any value is accepted: one that does not match
 /// its shape is treated as atomic.
 struct FieldWalker: Sendable {
-  let shapes: MergeShapes
+  let shapes: MergeSchemaTable
 
   struct ListElement {
     let path: PathElement
     let value: JSONValue
   }
 
-  enum ChildShapes {
-    case members(MergeShapes.StructFields?, of: MergeShape)
-    case elements(keys: [MergeShape.ListMapKey]?, of: MergeShape)
+  enum ChildSchemas {
+    case members(MergeSchemaTable.StructFields?, of: MergeSchema)
+    case elements(keys: [MergeSchema.ListMapKey]?, of: MergeSchema)
   }
 
   /// Returns the shapes of a value's children, or nil if the value is atomic.
-  func childShapes(_ shape: MergeShape, _ value: JSONValue) -> ChildShapes? {
+  func childSchemas(_ shape: MergeSchema, _ value: JSONValue) -> ChildSchemas? {
     switch (shape, value) {
     case (.fields(let index), .object): .members(shapes[index], of: .unknown)
     case (.map(let element), .object): .members(nil, of: element)
@@ -28,7 +28,7 @@ struct FieldWalker: Sendable {
   }
 
   /// Returns whether the shape has separately managed parts, regardless of the value.
-  func isGranular(_ shape: MergeShape) -> Bool {
+  func isGranular(_ shape: MergeSchema) -> Bool {
     switch shape {
     case .fields, .map, .set, .list: true
     case .leaf, .unknown: false
@@ -37,14 +37,14 @@ struct FieldWalker: Sendable {
 
   /// Returns the elements of a list with their path elements. Elements without an identity are
   /// omitted.
-  func elements(_ values: [JSONValue], keys: [MergeShape.ListMapKey]?) -> [ListElement] {
+  func elements(_ values: [JSONValue], keys: [MergeSchema.ListMapKey]?) -> [ListElement] {
     values.compactMap { value in
       Self.pathElement(of: value, keys: keys).map { ListElement(path: $0, value: value) }
     }
   }
 
   /// Returns nil for an element that lacks all keys, or that cannot be an element of a set.
-  static func pathElement(of value: JSONValue, keys: [MergeShape.ListMapKey]?) -> PathElement? {
+  static func pathElement(of value: JSONValue, keys: [MergeSchema.ListMapKey]?) -> PathElement? {
     guard let keys else {
       switch value {
       case .string, .number, .bool: return .value(value)
@@ -78,16 +78,16 @@ extension JSONValue {
 extension FieldWalker {
   /// Returns the fields that an applied object specifies (structured-merge-diff ToFieldSet): its
   /// leaves, map entries and list elements, but not the objects that contain them.
-  func fields(of object: JSONObject, _ shape: MergeShape) -> FieldSet {
+  func fields(of object: JSONObject, _ shape: MergeSchema) -> FieldSet {
     childFields(of: .object(object), shape)
   }
 
-  private func childFields(of value: JSONValue, _ shape: MergeShape) -> FieldSet {
-    switch (childShapes(shape, value), value) {
+  private func childFields(of value: JSONValue, _ shape: MergeSchema) -> FieldSet {
+    switch (childSchemas(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       return FieldSet(
         object.members.map { member in
-          let fieldShape = fields?.shape(of: member.name)
+          let fieldShape = fields?.mergeSchema(of: member.name)
           let children = childFields(of: member.value, fieldShape ?? rest)
           let isLeaf = isLeaf(member.value, fieldShape ?? rest)
           return FieldSet.Node(
@@ -104,11 +104,11 @@ extension FieldWalker {
 
   /// Returns whether a value is owned as a whole. An empty set or map list is not, because it
   /// specifies no fields.
-  private func isLeaf(_ value: JSONValue, _ shape: MergeShape) -> Bool {
+  private func isLeaf(_ value: JSONValue, _ shape: MergeSchema) -> Bool {
     switch value {
     case .null: true
-    case .object(let object): object.isEmpty || childShapes(shape, value) == nil
-    case .array, .bool, .number, .string: childShapes(shape, value) == nil
+    case .object(let object): object.isEmpty || childSchemas(shape, value) == nil
+    case .array, .bool, .number, .string: childSchemas(shape, value) == nil
     }
   }
 }

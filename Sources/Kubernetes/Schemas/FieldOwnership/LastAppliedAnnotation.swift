@@ -17,7 +17,7 @@ public enum LastAppliedAnnotation {
     return JSONValue.object(stripped).goJSON + "\n"
   }
 
-  public static func annotated(_ manifest: JSONObject) -> JSONObject {
+  public static func addingAnnotation(_ manifest: JSONObject) -> JSONObject {
     var annotated = manifest
     annotated.editMember("metadata") { meta in
       meta.editMember("annotations") { $0[annotation] = .string(annotationValue(of: manifest)) }

@@ -25,7 +25,7 @@ extension ManagedFields {
     let operation = try ApplyOperation(configuration, live, kind, manager, now)
     do throws(ApplyFailure) { return try operation.mergedObject(force: force) } catch {
       guard case .conflicts(let conflicts) = error else { throw error }
-      let rest = operation.unresolved(conflicts)
+      let rest = operation.conflictsAfterClientSideUpgrade(conflicts)
       guard rest.isEmpty else { throw .conflicts(rest) }
       return try operation.mergedObject(force: true)
     }
@@ -39,7 +39,7 @@ extension ManagedFields {
     let manager: FieldManager
     let now: WallTime
     let managed: ManagedFields
-    let shape: MergeShape
+    let shape: MergeSchema
     let walker: FieldWalker
 
     init(
@@ -51,7 +51,7 @@ extension ManagedFields {
       self.manager = manager
       self.now = now
       walker = FieldWalker(shapes: .forKind(kind))
-      shape = walker.shapes.shape(of: kind)
+      shape = walker.shapes.mergeSchema(of: kind)
       try Self.validateConfiguration(configuration, kind, shape, walker)
       var stripped = live
       stripped?.editMember("metadata") { $0["managedFields"] = nil }
@@ -69,7 +69,7 @@ extension ManagedFields {
     }
 
     private static func validateConfiguration(
-      _ configuration: JSONObject, _ kind: Kind, _ shape: MergeShape, _ walker: FieldWalker
+      _ configuration: JSONObject, _ kind: Kind, _ shape: MergeSchema, _ walker: FieldWalker
     ) throws(ApplyFailure) {
       let apiVersion = configuration["apiVersion"]?.string ?? ""
       let name = configuration["kind"]?.string ?? ""
@@ -103,7 +103,7 @@ extension ManagedFields {
       } else {
         managed.entries.append(entry)
       }
-      guard let live else { return finalized(configuration, managed, replacing: nil) }
+      guard let live else { return normalizedResult(configuration, managed, replacing: nil) }
       let merged = walker.merged(configuration, into: live, shape)
       // Always retain `metadata.name`. It has no manager, but it keeps `metadata` from being
       // removed together with its last managed field.
@@ -113,7 +113,7 @@ extension ManagedFields {
       try managed.resolveConflicts(
         ManagedFields.comparison(from: live, to: object, of: kind, manager.subresource),
         of: manager, force: force)
-      return finalized(object, managed, replacing: live)
+      return normalizedResult(object, managed, replacing: live)
     }
 
     /// Returns the fields that the manager can own through its subresource.
@@ -142,7 +142,7 @@ extension ManagedFields {
       return walker.removing(removed, from: merged, shape)
     }
 
-    private func finalized(
+    private func normalizedResult(
       _ object: JSONObject, _ managed: ManagedFields, replacing live: JSONObject?
     ) -> JSONObject {
       var object = object
@@ -187,7 +187,9 @@ extension ManagedFields {
     /// Returns the conflicts, except those on fields that still have their value from the
     /// last-applied annotation, so that `kubectl apply --server-side` takes over from
     /// `kubectl apply` (fieldmanager lastAppliedManager).
-    func unresolved(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
+    func conflictsAfterClientSideUpgrade(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure
+      .Conflict]
+    {
       guard manager.name == "kubectl", let live,
         let lastApplied = LastAppliedAnnotation.manifest(of: live),
         lastApplied["apiVersion"]?.string == kind.apiVersion

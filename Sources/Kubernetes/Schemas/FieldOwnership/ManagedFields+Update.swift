@@ -36,7 +36,8 @@ extension ManagedFields {
     new.editMember("metadata") { $0["managedFields"] = nil }
     if old != nil && managed.isEmpty { return }
     let isChanged = managed.updateOwnership(
-      by: manager, from: old ?? MergeShapes.forKind(kind).zeroObject(of: kind), to: new, of: kind,
+      by: manager, from: old ?? MergeSchemaTable.forKind(kind).zeroObject(of: kind), to: new,
+      of: kind,
       at: now)
     // Unchanged managed fields keep their original JSON.
     let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
@@ -85,9 +86,9 @@ extension ManagedFields {
   static func comparison(
     from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
   ) -> FieldComparison {
-    let shapes = MergeShapes.forKind(kind)
+    let shapes = MergeSchemaTable.forKind(kind)
     let comparison = FieldComparison(
-      from: old, to: new, shapes.shape(of: kind), FieldWalker(shapes: shapes)
+      from: old, to: new, shapes.mergeSchema(of: kind), FieldWalker(shapes: shapes)
     ).removing(Self.managedFieldsPath)
     switch subresource {
     case "status": return comparison.removing(SubresourceMetadata.fieldsUnownedByStatus(of: kind))
@@ -107,10 +108,10 @@ extension ManagedFields {
       left.seconds != right.seconds
         ? left.seconds < right.seconds : left.entry.manager.isBefore(right.entry.manager)
     }
-    var groups: [ExactString: [Entry]] = [:]
+    var groups: [ByteComparedString: [Entry]] = [:]
     entries.removeAll { $0.manager.operation == .update }
     for (entry, _) in oldestFirst {
-      let version = ExactString(entry.manager.apiVersion)
+      let version = ByteComparedString(entry.manager.apiVersion)
       if surplus > 0 || entry.manager.name == Self.ancientChanges {
         if groups[version] != nil { surplus -= 1 }
         groups[version, default: []].append(entry)

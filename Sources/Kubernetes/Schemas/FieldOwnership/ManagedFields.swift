@@ -197,16 +197,16 @@ extension ManagedFields.Entry {
 extension FieldManager {
   /// A dictionary key that is equal for managers which share an entry.
   struct Identity: Hashable {
-    let name: ExactString
-    let subresource: ExactString
+    let name: ByteComparedString
+    let subresource: ByteComparedString
     /// Nil if the manager's operation is Apply.
-    let apiVersion: ExactString?
+    let apiVersion: ByteComparedString?
   }
 
   var identity: Identity {
     Identity(
-      name: ExactString(name), subresource: ExactString(subresource),
-      apiVersion: operation == .apply ? nil : ExactString(apiVersion))
+      name: ByteComparedString(name), subresource: ByteComparedString(subresource),
+      apiVersion: operation == .apply ? nil : ByteComparedString(apiVersion))
   }
 
   /// Returns whether both managers use the same entry. An applier has one entry, regardless of its

@@ -7,7 +7,7 @@ extension TableDefinition {
   /// The maximum number of columns shown. Each one adds a cell to every row of a list.
   private static let columnsMax = 100
 
-  init(_ version: DefinitionVersion) {
+  init(_ version: CRDVersion) {
     let age: JSONValue = [
       "name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp",
       "description": .string(ObjectTable.Column.age.description),

@@ -114,10 +114,10 @@ struct PodCells {
   private mutating func countRestarts(_ container: JSONValue, isSidecar: Bool) {
     let restartCount = container["restartCount"]?.int64 ?? 0
     restarts = restarts.addingReportingOverflow(restartCount).partialValue
-    lastRestart = Self.later(lastRestart, Self.lastTerminationTime(container))
+    lastRestart = Self.laterTime(lastRestart, Self.lastTerminationTime(container))
     guard isSidecar else { return }
     sidecarRestarts = sidecarRestarts.addingReportingOverflow(restartCount).partialValue
-    lastSidecarRestart = Self.later(lastSidecarRestart, Self.lastTerminationTime(container))
+    lastSidecarRestart = Self.laterTime(lastSidecarRestart, Self.lastTerminationTime(container))
   }
 
   private mutating func summarizeContainers() {
@@ -152,7 +152,7 @@ struct PodCells {
     TableRow.parseTime(container["lastState"]?["terminated"]?["finishedAt"])
   }
 
-  private static func later(_ left: WallTime?, _ right: WallTime?) -> WallTime? {
+  private static func laterTime(_ left: WallTime?, _ right: WallTime?) -> WallTime? {
     guard let left, let right else { return left ?? right }
     return max(left, right)
   }

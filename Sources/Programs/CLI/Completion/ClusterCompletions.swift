@@ -40,7 +40,7 @@ struct ClusterCompletions: Sendable {
         let declared = ObjectCommand.storeFlags("get", operands: "")
         let values = try ObjectCommand.parse(declared, connection)
         return try ObjectCommand.withStore(declared, values, isQuiet: true) { access, _ in
-          try await names(below: Bytes(prefix), access.client)
+          try await keySegments(below: Bytes(prefix), access.client)
         }
       }
     } catch {
@@ -61,7 +61,7 @@ struct ClusterCompletions: Sendable {
 
   /// Returns the path segments that follow the key prefix. Only one key is read for each segment,
   /// even if a million keys share it.
-  private func names(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
+  private func keySegments(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
     let keyPrefix = prefix.array + Array(typed.utf8)
     var request = RangeRequest(
       key: Bytes(keyPrefix.isEmpty ? [0] : keyPrefix), rangeEnd: Bytes(keyPrefix + [0xFF]),

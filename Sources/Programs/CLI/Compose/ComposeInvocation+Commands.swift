@@ -15,9 +15,9 @@ extension ComposeInvocation {
     }
     let access = try await makeProjectClient()
     let container = try await runningContainers(values.operands[0], by: access)[0]
-    var exec = ContainerControl.ExecOptions(Array(values.operands.dropFirst()))
+    var exec = DockerCompatibility.ExecOptions(Array(values.operands.dropFirst()))
     (exec.user, exec.directory, exec.isDetached) = (
-      values.givenText("user"), values.givenText("workdir"), values.boolean("detach")
+      values.nonEmptyText("user"), values.nonEmptyText("workdir"), values.boolean("detach")
     )
     exec.environment = environmentAssignments(from: environmentVariables())
     let command = try RemoteCommand(
@@ -30,7 +30,7 @@ extension ComposeInvocation {
       throw InvalidFlagError("specify a service, as in 'keelson compose run web sh'")
     }
     let name =
-      values.givenText("name")
+      values.nonEmptyText("name")
       ?? "\(service)-run-\(Hex.zeroPadded(Machine.randomUInt64()).prefix(8))"
     var loader = try makeLoader()
     var project = try loadProject(
@@ -42,7 +42,9 @@ extension ComposeInvocation {
       try applyCreationFlags(to: &document, loader)
       try document.addOneOffService(
         named: name, of: service, keepsPorts: values.boolean("service-ports"))
-      document = try loader.overriding(document, with: oneOffSettings(loader)) { $0.name == name }
+      document = try loader.overridingServices(document, with: oneOffSettings(loader)) {
+        $0.name == name
+      }
     }
     project.services[project.services.count - 1].awaitsAttach = !values.boolean("detach")
     let serviceLabels = [KubernetesNames.dnsLabel(name)]
@@ -50,7 +52,7 @@ extension ComposeInvocation {
       throw InvalidFlagError("--name: a container named \(name) already exists")
     }
     var (access, start) = try await prepareClusterAndImages(
-      translation(of: project, loader), loader)
+      translateToManifests(of: project, loader), loader)
     start.keepRunningServices()
     let remove: @Sendable () async throws -> Void = { [access] in
       try await access.silent.removeServices(serviceLabels, withAnonymousVolumes: true)
@@ -92,8 +94,8 @@ extension ComposeInvocation {
     let settings = JSONValue.omittingEmpty([
       "entrypoint": hasEntrypoint ? .string(values.text("entrypoint")) : .null,
       "environment": .stringArray(environmentAssignments(from: loader.environment)),
-      "user": .optionalString(values.givenText("user")),
-      "working_dir": .optionalString(values.givenText("workdir")),
+      "user": .optionalString(values.nonEmptyText("user")),
+      "working_dir": .optionalString(values.nonEmptyText("workdir")),
       "volumes": .stringArray(values.repeatedValues("volume")),
       "ports": .stringArray(values.repeatedValues("publish")),
       "labels": .stringArray(values.repeatedValues("label")),

@@ -118,7 +118,7 @@ private final class TemporaryArchive: Sendable {
     _ command: RemoteCommand, _ arguments: [String], in container: Container,
     by access: ProjectClient
   ) async throws {
-    var exec = ContainerControl.ExecOptions(arguments)
+    var exec = DockerCompatibility.ExecOptions(arguments)
     exec.user = container.allowsAnyUser ? "0" : nil
     try checkExitCode(await command.run(exec.arguments, in: access.path(of: container)))
   }

@@ -42,7 +42,7 @@ extension ComposeInvocation {
 
   func killContainers() async throws {
     var (access, workloads) = try await selectedWorkloads()
-    var exec = ContainerControl.ExecOptions([])
+    var exec = DockerCompatibility.ExecOptions([])
     exec.signal = values.text("signal").uppercased()
     if ["SIGKILL", "KILL", "9"].contains(exec.signal) {
       access.graceSeconds = 0
@@ -84,7 +84,7 @@ extension ComposeInvocation {
     var loader = try makeLoader()
     let access = try await makeClientForWriting(to: loader.projectName())
     let workloads = try await access.workloads(services)
-    let declared = try loader.declarations()?.services.map(KubernetesNames.dnsLabel)
+    let declared = try loader.loadDeclaredNames()?.services.map(KubernetesNames.dnsLabel)
     for name in services
     where declared?.contains(name) != true
       && !workloads.contains(where: { $0.address.name == name })

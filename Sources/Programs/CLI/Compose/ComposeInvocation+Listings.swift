@@ -17,8 +17,8 @@ extension ComposeInvocation {
     let rows = try await containerRows(of: services, by: makeProjectClient()).filter {
       states.isEmpty || states.contains($0["State"]?.string ?? "")
     }
-    if values.boolean("services") { return printDistinct("Service", of: rows) }
-    if values.boolean("quiet") { return printDistinct("Name", of: rows) }
+    if values.boolean("services") { return printDistinctValues("Service", of: rows) }
+    if values.boolean("quiet") { return printDistinctValues("Name", of: rows) }
     guard values.text("format") != "table" else { return printTable(of: rows) }
     let lines =
       try values.text("format") == "json"
@@ -48,7 +48,7 @@ extension ComposeInvocation {
     let access = try await makeProjectClient()
     var logs = makeProjectLogs(of: services, by: access)
     logs.tailLines = try values.tailLineCount()
-    logs.sinceTime = try values.givenText("since").map(Command.parseTime(since:))?.rfc3339
+    logs.sinceTime = try values.nonEmptyText("since").map(Command.parseTime(since:))?.rfc3339
     let workloads = try await access.workloads(services)
     guard !workloads.isEmpty else {
       throw CommandError(
@@ -154,14 +154,14 @@ extension ComposeInvocation {
   private func printRows(_ rows: [JSONValue], _ columns: DockerTable.Columns, identifier: String)
     throws
   {
-    if values.boolean("quiet") { return printDistinct(identifier, of: rows) }
+    if values.boolean("quiet") { return printDistinctValues(identifier, of: rows) }
     if values.text("format") == "json" { return printOutput(JSONValue.array(rows).text()) }
     for line in try DockerTable(columns, objects: rows).lines(format: values.text("format")) {
       printOutput(line)
     }
   }
 
-  private func printDistinct(_ field: String, of rows: [JSONValue]) {
+  private func printDistinctValues(_ field: String, of rows: [JSONValue]) {
     var seen: Set = [""]
     for text in rows.compactMap({ $0[field]?.string }) where seen.insert(text).inserted {
       printOutput(text)

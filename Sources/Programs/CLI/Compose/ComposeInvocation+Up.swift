@@ -12,10 +12,10 @@ extension ComposeInvocation {
 
   func up() async throws {
     var loader = try makeLoader()
-    let translation = try translation(of: scaledProject(from: &loader), loader)
-    let abortServices = try abortTriggerServices(of: translation.project).map(\.objectName)
+    let translation = try translateToManifests(of: scaledProject(from: &loader), loader)
+    let abortServices = try servicesThatAbortOnExit(of: translation.project).map(\.objectName)
     if values.boolean("dry-run") {
-      try report(translation.project.manifestFindings)
+      try reportFindings(translation.project.manifestFindings)
       return printOutput(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
     }
     guard !values.boolean("force-recreate") || !values.boolean("no-recreate") else {
@@ -40,8 +40,8 @@ extension ComposeInvocation {
     var translation = initial
     var access = try await makeClientForWriting(to: translation.project.writtenName)
     access.timeout = try waitTimeout()
-    translation.node = try await access.node(named: values.givenText("node"))
-    try report(await access.preflightErrors(to: translation))
+    translation.node = try await access.node(named: values.nonEmptyText("node"))
+    try reportFindings(await access.preflightErrors(to: translation))
     try await access.createNamespace(for: translation)
     if values.text("pull") == "always" { try await access.pullImages(translation) }
     translation.project = try await access.build(
@@ -56,11 +56,11 @@ extension ComposeInvocation {
   }
 
   func applyCreationFlags(to document: inout ComposeField, _ loader: ProjectLoader) throws {
-    if values.boolean("skip-docker-socket") { try report(document.removeDockerSocket()) }
+    if values.boolean("skip-docker-socket") { try reportFindings(document.removeDockerSocket()) }
     switch values.text("pull") {
     case "always", "missing", "policy": break
     case "never":
-      document = try loader.overriding(document, with: ["pull_policy": "never"]) {
+      document = try loader.overridingServices(document, with: ["pull_policy": "never"]) {
         $0["build"] == nil
       }
     default: throw InvalidFlagError("--pull: expected always, missing or never")
@@ -83,8 +83,10 @@ extension ComposeInvocation {
     return project
   }
 
-  func translation(of project: Project, _ loader: ProjectLoader) throws -> ProjectTranslation {
-    try report(loader.warnings + project.findings + project.swarmOnlyFindings)
+  func translateToManifests(of project: Project, _ loader: ProjectLoader) throws
+    -> ProjectTranslation
+  {
+    try reportFindings(loader.warnings + project.findings + project.swarmOnlyFindings)
     guard !project.services.isEmpty else {
       throw project.document.error(
         "no services are enabled; add a service, or enable one with --profile")
@@ -102,8 +104,8 @@ extension ComposeInvocation {
   private var isAttached: Bool { !values.boolean("detach") && !values.boolean("wait") }
 
   /// Returns the services whose exit stops the project.
-  private func abortTriggerServices(of project: Project) throws(InvalidFlagError) -> [Service] {
-    let name = values.givenText("exit-code-from")
+  private func servicesThatAbortOnExit(of project: Project) throws(InvalidFlagError) -> [Service] {
+    let name = values.nonEmptyText("exit-code-from")
     guard name != nil || values.boolean("abort-on-container-exit") else { return [] }
     guard isAttached else {
       let detachFlag = values.boolean("detach") ? "--detach (-d)" : "--wait"

@@ -25,11 +25,11 @@ struct ComposeInvocation: Sendable {
     }
     guard services.isEmpty else { return try await access.removeServices(services) }
     try await access.removeProjectObjects(
-      loader.declarations(), withVolumes: values.boolean("volumes"),
+      loader.loadDeclaredNames(), withVolumes: values.boolean("volumes"),
       withOrphans: values.boolean("remove-orphans"))
     if values.boolean("volumes") || values.isGiven("rmi") { try await access.removeBuildCache() }
     try await access.removeNamespace {
-      try await access.client.remainingObject(ofNamespace: access.name)
+      try await access.client.describeRemainingObject(ofNamespace: access.name)
     }
   }
 
@@ -38,7 +38,7 @@ struct ComposeInvocation: Sendable {
     let project = try loadProject(
       from: &loader, withDependencies: values.boolean("with-dependencies")
     ) { document, _ in _ = try document.removeDockerSocket() }
-    try report(loader.warnings + project.findings)
+    try reportFindings(loader.warnings + project.findings)
     guard project.services.contains(where: { $0.build != nil }) else {
       return printOutput("Nothing to build: no service has a `build` section.")
     }
@@ -58,9 +58,9 @@ struct ComposeInvocation: Sendable {
     var loader = try makeLoader()
     var translation = ProjectTranslation(
       try loadProject(from: &loader, withDependencies: values.boolean("include-deps")))
-    try report(loader.warnings)
+    try reportFindings(loader.warnings)
     let access = try await makeClientForWriting(to: translation.project.writtenName)
-    translation.node = try await access.node(named: values.givenText("node"))
+    translation.node = try await access.node(named: values.nonEmptyText("node"))
     try await access.createNamespace(for: translation)
     try await (values.boolean("quiet") ? access.silent : access).pullImages(
       translation, ignoresFailures: values.boolean("ignore-pull-failures"))
@@ -89,7 +89,7 @@ struct ComposeInvocation: Sendable {
     } else if !values.boolean("quiet") {
       printOutput(format == "json" ? project.file.text() + "\n" : project.file.yaml, terminator: "")
     }
-    try report(loader.warnings + project.findings + project.swarmOnlyFindings)
+    try reportFindings(loader.warnings + project.findings + project.swarmOnlyFindings)
   }
 
   func makeLoader() throws -> ProjectLoader {
@@ -97,8 +97,8 @@ struct ComposeInvocation: Sendable {
     loader.files = values.repeatedValues("file")
     loader.environmentFiles = values.repeatedValues("env-file")
     loader.profiles = values.listValue("profile")
-    loader.name = values.givenText("project-name")
-    loader.projectDirectory = values.givenText("project-directory")
+    loader.name = values.nonEmptyText("project-name")
+    loader.projectDirectory = values.nonEmptyText("project-directory")
     return loader
   }
 
@@ -117,7 +117,7 @@ struct ComposeInvocation: Sendable {
       return project
     } catch {
       // Print the warnings too, because an unset variable is often the cause of the error.
-      try report(loader.warnings)
+      try reportFindings(loader.warnings)
       throw error
     }
   }
@@ -143,7 +143,7 @@ struct ComposeInvocation: Sendable {
   /// objects and volumes have the same labels as a project's.
   func makeClientForWriting(to name: String) async throws -> ProjectClient {
     let access = try await makeProjectClient(to: name)
-    let address = ObjectAddress("v1", "Namespace", name: access.name)
+    let address = APIObjectReference("v1", "Namespace", name: access.name)
     let namespace = try await access.client.get(address.path)
     guard namespace?["metadata"]?["labels"]?[SwarmMetadata.managed]?.string == nil else {
       throw CommandError(
@@ -154,7 +154,7 @@ struct ComposeInvocation: Sendable {
   }
 
   /// Prints all findings, and throws if one is an error.
-  func report(_ findings: [ComposeFinding]) throws {
+  func reportFindings(_ findings: [ComposeFinding]) throws {
     for finding in findings where !finding.isError { printError("warning: \(finding)") }
     let errors = findings.filter(\.isError)
     for failure in errors.dropLast() { printError("Error: \(failure)") }

@@ -37,7 +37,7 @@ extension Command {
       query.parameters["controllers"] = "false"
     }
     let showsFields = values.isGiven("diff") ? values.boolean("diff") : query.isOfOneObject
-    try values.show(
+    try values.printReport(
       .changesReport(
         await query.send(.changes), showsObjects: !query.isOfOneObject, showsFields: showsFields
       ),
@@ -58,7 +58,7 @@ extension Command {
         "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'")
     }
     let query = try HistoryQuery(values, passing: ["from", "to"], loop: loop)
-    try values.show(
+    try values.printReport(
       .diffReport(await query.send(.diff)),
       ifEmpty: "No differences among the objects that you may read.")
     return 0
@@ -70,7 +70,8 @@ extension Command {
     .historyFlags("blame", operands: "KIND/NAME")
   } runAsync: { values, loop in
     let query = try HistoryQuery(values, passing: [], loop: loop)
-    try values.show(.blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
+    try values.printReport(
+      .blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
     return 0
   }
 

@@ -59,7 +59,7 @@ extension HistoryQuery {
     client = try values.historyClient(loop: loop)
     for flag in flags + ["namespace"] where values.isGiven(flag) {
       // Reject an empty value, so that an unset shell variable does not widen the scope of an undo.
-      guard let text = values.givenText(flag) else {
+      guard let text = values.nonEmptyText(flag) else {
         throw InvalidFlagError("--\(flag) must not be empty")
       }
       parameters[flag] =
@@ -89,7 +89,7 @@ extension FlagSet {
       "namespace", letter: "n", .text,
       help: "namespace (default: for KIND/NAME, that of the kubeconfig context; otherwise all)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "select objects in all namespaces")
-    flags.declareReportOutput()
+    flags.declareReportOutputFlag()
     flags.declareAPIAccessFlags()
     return flags
   }

@@ -9,10 +9,10 @@ import KubeClient
 import KubeClientCore
 import Linux
 
-/// Sends the requests of an `UndoRun` with the user's credentials.
+/// Sends the requests of an `UndoClientStateMachine` with the user's credentials.
 struct UndoClient {
   let query: HistoryQuery
-  var options = UndoRun.Options()
+  var options = UndoClientStateMachine.Options()
   let log: @Sendable (String) -> Void
 
   /// Requests the undo plan from the API server. If objects to restore are still terminating, waits
@@ -62,8 +62,8 @@ struct UndoClient {
 
   /// Performs the undo, and returns a message for each change that was not reverted.
   func perform(_ approved: UndoPlan) async throws -> [String] {
-    var run = UndoRun(approved: approved, options: options, now: Machine.now())
-    var (event, logged) = (UndoRun.Event.planned(approved), Set<String>())
+    var run = UndoClientStateMachine(approved: approved, options: options, now: Machine.now())
+    var (event, logged) = (UndoClientStateMachine.Event.planned(approved), Set<String>())
     defer {
       if run.hasWritten { log("To revert this undo, run: keelson undo --id \(approved.id)") }
     }

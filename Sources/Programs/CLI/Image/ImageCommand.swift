@@ -17,7 +17,7 @@ extension Command {
     ImageSubcommand.makeFlags("pull", operands: "NAME...")
   } run: { flags, arguments in
     ImageSubcommand.run(flags, arguments, operandsMin: 1) { values, images, cluster in
-      let access = try ClusterPlan.read(cluster)?.registryAccess(in: cluster)
+      let access = try ClusterPlan.read(cluster)?.registryTLSSettings(in: cluster)
       let settings = try RegistrySettings.read(cluster.registriesFile, cluster: access)
       for name in try values.operands.map(ImageReference.init) {
         do {
@@ -129,7 +129,7 @@ extension Command {
     }
   }
 
-  private static func printImageAction(_ action: String, _ image: StoredImage) {
+  private static func printImageAction(_ action: String, _ image: ImageCatalogEntry) {
     printOutput(
       "\(action) \(image.names[0]) (\(formatMebibytes(UInt64(image.sizeBytes))), \(image.digest))")
   }

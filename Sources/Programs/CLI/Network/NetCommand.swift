@@ -78,9 +78,11 @@ private struct NetworkCheckRunner {
 
   private func announcingNodes() async throws -> [IPAddress: String] {
     var nodes: [IPAddress: String] = [:]
-    for pair in try await access.client.range(RangeRequest(prefix: BalancerRecord.prefix)).kvs {
-      guard let address = BalancerRecord.address(in: pair.key) else { continue }
-      nodes[address] = BalancerRecord(value: pair.value)?.nodes.first
+    for pair in try await access.client.range(
+      RangeRequest(prefix: LoadBalancerAddressRecord.prefix)
+    ).kvs {
+      guard let address = LoadBalancerAddressRecord.address(in: pair.key) else { continue }
+      nodes[address] = LoadBalancerAddressRecord(value: pair.value)?.nodes.first
     }
     return nodes
   }
@@ -91,7 +93,7 @@ private struct NetworkCheckRunner {
   {
     printOutput(failure.map { "ENDS at \($0.stage): \($0.text)" } ?? "OPEN: no problems found")
     if let key = failure?.about, let object = try await access.object(key) {
-      printOutput(try await access.explanation(of: object).sentence)
+      printOutput(try await access.explainStatus(of: object).sentence)
     }
     if !passed.isEmpty { printOutput("") }
     for line in passed {

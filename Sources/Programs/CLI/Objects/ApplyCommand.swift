@@ -28,12 +28,13 @@ extension Command {
       let manifests = try await ManifestFiles(
         values: values, namespace: client.namespace, loop: loop
       ).readManifests(definitions: client.customResourceDefinitions).manifests
-      try await client.apply(manifests, mode: mode, fieldManager: values.givenText("field-manager"))
-      {
+      try await client.apply(
+        manifests, mode: mode, fieldManager: values.nonEmptyText("field-manager")
+      ) {
         printOutput("\($0.served.printedName)/\($0.name) \($1.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }
-      return try await ReadinessWaiter(client: client, loop: loop).run(
+      return try await ReadinessWaiter(client: client, loop: loop).waitUntilReady(
         for: ManifestApplyPlanner.sortedInApplyOrder(manifests), timeout: values.duration("timeout")
       )
     }

@@ -36,13 +36,13 @@ extension Command {
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, client, loop in
-      try await ObjectDeletion(client: client, values: values, loop: loop).run()
+      try await DeleteCommandRunner(client: client, values: values, loop: loop).run()
     }
   }
 }
 
 /// Deletes objects and waits until they no longer exist.
-struct ObjectDeletion {
+struct DeleteCommandRunner {
   private let client: any ObjectClient
   private let values: FlagValues
   private let loop: EventLoop
@@ -95,7 +95,8 @@ struct ObjectDeletion {
     for key in keys {
       guard let uid = try await client.delete(key, options: options) else {
         if values.boolean("ignore-not-found") { continue }
-        printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+        printError(
+          "Error from server (NotFound): \(WriteRejection.notFound(key.kind, name: key.name))")
         code = 1
         continue
       }

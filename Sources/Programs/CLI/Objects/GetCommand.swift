@@ -29,17 +29,17 @@ extension Command {
     return flags
   } run: { flags, arguments in
     if let values = try? flags.parse(arguments), values.isGiven("at") {
-      return runOnEventLoop { try await HistoricalObjectListing(values: values).run(on: $0) }
+      return runOnEventLoop { try await HistoricalGetCommandRunner(values: values).run(on: $0) }
     }
     return ObjectCommand.run(flags, arguments) { values, client, _ in
-      var listing = try await ObjectListing(client: client, values: values)
+      var listing = try await GetCommandRunner(client: client, values: values)
       return try await listing.run()
     }
   }
 }
 
 /// Prints objects as `kubectl get` does.
-struct ObjectListing {
+struct GetCommandRunner {
   private enum OutputFormat: String {
     case table = ""
     case wide
@@ -87,7 +87,8 @@ struct ObjectListing {
             kind, in: namespaceToList(kind), skipsUnreadable: true)
           groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
           revision = listed
-        } catch let rejection as Rejection where rejection.code == 403 && named.kinds.count > 1 {
+        } catch let rejection as WriteRejection where rejection.code == 403 && named.kinds.count > 1
+        {
           printError("Error from server (Forbidden): \(rejection.message)")
           code = 1
         }
@@ -95,7 +96,7 @@ struct ObjectListing {
     } else {
       (groups, revision, code) = try await readNamedObjects()
     }
-    printGroups(
+    printObjectsByKind(
       groups.map { kind, objects in (kind, objects.map { Self.convertedForDisplay($0, as: kind) }) }
     )
     if values.boolean("watch"), code == 0, let kind = named.kinds.first {
@@ -122,7 +123,7 @@ struct ObjectListing {
       guard let object = read.object else {
         if !values.boolean("ignore-not-found") {
           printError(
-            "Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+            "Error from server (NotFound): \(WriteRejection.notFound(key.kind, name: key.name))")
           code = 1
         }
         continue
@@ -142,12 +143,12 @@ struct ObjectListing {
   private static func convertedForDisplay(_ object: StoredObject, as kind: Kind) -> StoredObject {
     guard let custom = kind.custom else { return object }
     let needsWebhook = custom.needsWebhook(from: object.json["apiVersion"]?.string)
-    return object.retyped(
+    return object.withKindAndContent(
       as: kind,
       needsWebhook ? custom.normalizedFromStorage(object.json) : custom.servedForm(object.json))
   }
 
-  private mutating func printGroups(_ groups: [(kind: Kind, objects: [StoredObject])]) {
+  private mutating func printObjectsByKind(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
     switch format {
     case .json, .yaml:

@@ -60,7 +60,8 @@ enum ObjectCommand {
     runReportingErrors(flags, arguments) { values in
       switch try clusterTarget(values) {
       case .store:
-        let mismatch = values.isGiven("endpoints") ? nil : ClusterMismatch(values, usesStore: true)
+        let mismatch =
+          values.isGiven("endpoints") ? nil : KubeconfigClusterMismatch(values, usesStore: true)
         return try withStore(flags, values) { access, loop in
           if let path = access.admission?.directory {
             warnOfIgnoredKubeconfig(values, clusterPath: path)
@@ -75,7 +76,7 @@ enum ObjectCommand {
         let loop = try EventLoop()
         Signal.pipe.ignore()
         let api = try values.historyClient(loop: loop)
-        let given = values.isGiven("namespace") ? values.givenText("namespace") : nil
+        let given = values.isGiven("namespace") ? values.nonEmptyText("namespace") : nil
         let client = APIObjectClient(client: api, namespace: given ?? api.context.namespace)
         return try loop.runBlocking { try await body(values, client, loop) }
       }
@@ -126,7 +127,7 @@ enum ObjectCommand {
     } catch let failure as CommandFailure {
       printError("error: \(failure.message)")
       if let hint = failure.hint { printError(hint) }
-    } catch let rejection as Rejection {
+    } catch let rejection as WriteRejection {
       let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
       printError("Error from server\(reason): \(rejection.message)")
     } catch let error as StoreError where error.isRejection {

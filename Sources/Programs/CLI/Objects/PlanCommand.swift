@@ -21,7 +21,7 @@ extension Command {
     flags.declare(
       "selector", letter: "l", .text, help: "with --prune: label selector, such as app=web")
     flags.declareSchedulerConfigFlag()
-    flags.declareReportOutput()
+    flags.declareReportOutputFlag()
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, client, loop in
@@ -35,13 +35,13 @@ extension Command {
         request.deleted = try await keysToDelete(values, files, client)
       } else {
         request.mode = try values.applyMode(of: "plan")
-        request.fieldManager = values.givenText("field-manager")
+        request.fieldManager = values.nonEmptyText("field-manager")
         request.input = try await files.readManifests(definitions: client.customResourceDefinitions)
           .input
         request.pruneSelector = values.text("selector")
       }
       let plan = try await client.plan(request)
-      try values.show(.planReport(plan), ifEmpty: "No changes.")
+      try values.printReport(.planReport(plan), ifEmpty: "No changes.")
       return plan.stringArrayMember("problems").isEmpty ? 0 : 1
     }
   }

@@ -19,7 +19,7 @@ struct ReadinessWaiter {
   private static let explanationsMax = 10
 
   /// Returns 0 if all objects became ready. Returns 1 as soon as one fails, or after the timeout.
-  func run(for manifests: [Manifest], timeout: Duration) async throws -> Int32 {
+  func waitUntilReady(for manifests: [Manifest], timeout: Duration) async throws -> Int32 {
     let start = Machine.now()
     var seen: Set<ObjectKey> = []
     var pending = manifests.map(\.key).filter { seen.insert($0).inserted }
@@ -28,7 +28,7 @@ struct ReadinessWaiter {
     var view = applied
     while true {
       var failed: [ObjectKey] = []
-      let classes = try await lateBindingClasses(of: view.values)
+      let classes = try await waitForFirstConsumerClasses(of: view.values)
       pending.removeAll { key in
         let readiness =
           view[key].map { object in
@@ -64,7 +64,7 @@ struct ReadinessWaiter {
   }
 
   /// Returns the storage classes that bind a claim only when a pod uses it.
-  private func lateBindingClasses(of objects: some Sequence<StoredObject>) async throws
+  private func waitForFirstConsumerClasses(of objects: some Sequence<StoredObject>) async throws
     -> Set<String>
   {
     let claims = objects.filter { $0.objectKey?.kind == .persistentVolumeClaim }
@@ -73,7 +73,7 @@ struct ReadinessWaiter {
     do {
       let classes = try await client.list(.storageClass, in: nil, skipsUnreadable: true).objects
       return Set(classes.filter { $0.json["volumeBindingMode"]?.string == mode }.map(\.meta.name))
-    } catch let rejection as Rejection where rejection.code == 403 {
+    } catch let rejection as WriteRejection where rejection.code == 403 {
       // A user with access only to a namespace cannot read storage classes. Use the claims' events
       // instead, which have the binding mode as their reason.
       var waiting: Set<String> = []

@@ -50,7 +50,8 @@ private struct WhyCommandRunner {
     var health: ObjectHealthQuery?
     for key in try await targetKeys() {
       guard let object = try await client.object(key)?.withKindName(as: key.kind) else {
-        printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+        printError(
+          "Error from server (NotFound): \(WriteRejection.notFound(key.kind, name: key.name))")
         if key.kind == .pod {
           printError(
             "If the pod was deleted in the last 24 hours, view its logs and exit codes with: "
@@ -103,7 +104,8 @@ private struct WhyCommandRunner {
       let candidate = ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: first)
       do {
         if try await client.object(candidate) != nil { found.append(candidate) }
-      } catch let rejection as Rejection where rejection.code == 403 && candidate.kind != .pod {}
+      } catch let rejection as WriteRejection where rejection.code == 403 && candidate.kind != .pod
+      {}
     }
     guard found.isEmpty else { return found }
     throw ObjectCommandError(

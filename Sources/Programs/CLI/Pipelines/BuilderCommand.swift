@@ -20,7 +20,7 @@ extension Command {
         var buildSpec = BuildSpec(repository: values.text("repository"))
         buildSpec.dockerfile = values.text("file")
         buildSpec.tag = values.text("tag")
-        buildSpec.target = values.givenText("target")
+        buildSpec.target = values.nonEmptyText("target")
         buildSpec.arguments = try values.parseAssignments("build-arg")
         buildSpec.ignoresCache = values.boolean("no-cache")
         let result = try ImageBuilder(buildSpec, directory: values.text("context")) {

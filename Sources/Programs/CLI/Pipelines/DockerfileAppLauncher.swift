@@ -22,13 +22,13 @@ struct DockerfileAppLauncher {
 
   /// Checks the directory and the flags before anything is changed.
   init(directory: String, values: FlagValues, loop: EventLoop) throws {
-    let candidates = values.givenText("file").map { [$0] } ?? ["Dockerfile", "Containerfile"]
+    let candidates = values.nonEmptyText("file").map { [$0] } ?? ["Dockerfile", "Containerfile"]
     guard let dockerfile = candidates.first(where: { Files.exists("\(directory)/\($0)") }) else {
       throw CommandError(
         "\(directory)/\(candidates[0]) not found", advice: "specify the Dockerfile with --file")
     }
     let directoryName = try resolvedDirectory(directory).split(byte: "/").suffix(1).joined()
-    let name = values.givenText("name") ?? AppManifests.serviceName(from: directoryName)
+    let name = values.nonEmptyText("name") ?? AppManifests.serviceName(from: directoryName)
     guard !name.isEmpty, name == AppManifests.serviceName(from: name) else {
       throw InvalidFlagError(
         "invalid application name \"\(name)\": use --name with up to 63 lowercase letters, "
@@ -41,12 +41,12 @@ struct DockerfileAppLauncher {
     buildSpec = BuildSpec(repository: name)
     buildSpec.dockerfile = dockerfile
     buildSpec.ignoresCache = values.boolean("no-cache")
-    buildSpec.target = values.givenText("target")
+    buildSpec.target = values.nonEmptyText("target")
     buildSpec.arguments = try values.parseAssignments("build-arg")
     application = AppManifests(name: name, namespace: values.chosenNamespace(of: client))
     application.directoryName = directoryName
     application.variables = try values.parseAssignments("env")
-    application.host = values.givenText("host")
+    application.host = values.nonEmptyText("host")
     application.port = try parsePortFlag()
   }
 
@@ -94,7 +94,7 @@ struct DockerfileAppLauncher {
   }
 
   private func parsePortFlag() throws -> UInt16? {
-    guard let given = values.givenText("port") else { return nil }
+    guard let given = values.nonEmptyText("port") else { return nil }
     guard let port = UInt16(given), port > 0 else {
       throw InvalidFlagError("--port: must be between 1 and 65535")
     }
@@ -113,7 +113,8 @@ struct DockerfileAppLauncher {
           + "to replace it, pass --name \(application.name)")
     }
     for address in [application.deployment, application.service, application.ingress] {
-      guard let object = try await client.get(address.path), !AppManifests.owns(object) else {
+      guard let object = try await client.get(address.path), !AppManifests.isManagedObject(object)
+      else {
         continue
       }
       throw CommandError(

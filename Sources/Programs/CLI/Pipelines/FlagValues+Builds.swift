@@ -11,7 +11,7 @@ import Linux
 
 extension FlagValues {
   func chosenNamespace(of client: APIClient) -> String {
-    givenText("namespace") ?? client.context.namespace
+    nonEmptyText("namespace") ?? client.context.namespace
   }
 
   func parseAssignments(_ flag: String) throws(InvalidFlagError) -> [String: String] {
@@ -31,15 +31,15 @@ extension FlagValues {
   /// missing.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
-      guard try await client.fetchToolbox().program != nil else {
+      guard try await client.fetchBuildToolsImage().program != nil else {
         throw BuildFailure(BuildToolsImage.outdated)
       }
     } catch let missing as BuildFailure {
       let directory = try ClusterDirectory(clusterPath(self))
       guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }
       let host = AddOnHostFiles(
-        addOn: .pipelines, plan: try .existing(in: directory), directory: directory)
-      try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
+        addOn: .pipelines, plan: try .readExisting(in: directory), directory: directory)
+      try await AddOnManager(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
     }
   }
 }

@@ -27,7 +27,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runWithReleaseClient(flags, arguments) { releases, name, values in
-      let release = try await releases.startRelease(name, revision: values.givenText("revision"))
+      let release = try await releases.startRelease(name, revision: values.nonEmptyText("revision"))
       printOutput(release.name)
       return values.boolean("no-wait") ? 0 : try await releases.followProgress(release)
     }
@@ -107,7 +107,7 @@ extension Command {
         throw InvalidFlagError("usage: \(flags.command) \(flags.operands)")
       }
       let client = try values.apiClient(loop: loop)
-      _ = try await client.fetchToolbox()
+      _ = try await client.fetchBuildToolsImage()
       let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))
       return try await body(releases, name, values)
     }

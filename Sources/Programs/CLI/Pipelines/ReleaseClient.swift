@@ -81,8 +81,8 @@ struct ReleaseClient {
         if withLogs, let job = stage.job, printed.insert(job).inserted {
           let parts = job.split(byte: "/").map(String.init)
           let (jobNamespace, name) = parts.count == 2 ? (parts[0], parts[1]) : (namespace, job)
-          let address = ObjectAddress("batch/v1", "Job", namespace: jobNamespace, name: name)
-          try await client.followStep(address) { printLogLine("  \(stage.name) | \($0)") }
+          let address = APIObjectReference("batch/v1", "Job", namespace: jobNamespace, name: name)
+          try await client.followStepJob(address) { printLogLine("  \(stage.name) | \($0)") }
         }
         guard let duration = stage.duration else { continue }
         printOnce("\(stage.name): \(stage.phase.rawValue) after \(formatSeconds(duration)) s")
@@ -106,7 +106,7 @@ struct ReleaseClient {
     return pipeline.releases(among: try await client.list(path))
   }
 
-  private func get(_ name: String, of collection: FollowedCollection) async throws -> JSONValue? {
+  private func get(_ name: String, of collection: WatchedCollection) async throws -> JSONValue? {
     try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
   }
 

@@ -44,13 +44,13 @@ extension Command {
     return try await RolloutSession(values, loop: loop).send(request)
   }
 
-  private static let rolloutAbort = requestCommand(
+  private static let rolloutAbort = makeRequestSubcommand(
     "abort", .abort, "Abort a rollout and return all traffic to the stable version.")
 
-  private static let rolloutRetry = requestCommand(
+  private static let rolloutRetry = makeRequestSubcommand(
     "retry", .retry, "Start a rolled-back version again from its first step.")
 
-  private static let rolloutUndo = requestCommand(
+  private static let rolloutUndo = makeRequestSubcommand(
     "undo", .undo, "Roll back to the previous version without canary steps or pauses.")
 
   private static let rolloutController = Command(
@@ -79,7 +79,9 @@ extension Command {
   }
 
   /// Returns a subcommand that only sends a request to the rollout controller.
-  private static func requestCommand(_ verb: String, _ request: RolloutRequest, _ summary: String)
+  private static func makeRequestSubcommand(
+    _ verb: String, _ request: RolloutRequest, _ summary: String
+  )
     -> Command
   {
     Command(verb, summary: summary) {

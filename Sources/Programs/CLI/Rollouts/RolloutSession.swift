@@ -12,7 +12,7 @@ import Transport
 /// The API requests of one `keelson rollout` command for one Rollout.
 struct RolloutSession {
   private let api: APIClient
-  private let address: ObjectAddress
+  private let address: APIObjectReference
   /// The Deployment's generation. An older status refers to an earlier rollout.
   private let generation: Int64
 
@@ -33,15 +33,16 @@ struct RolloutSession {
     let given = PercentEncoding.encoded(values.text("namespace"))
     let namespace = given.isEmpty ? api.context.namespace : given
     let name = PercentEncoding.encoded(parts[0])
-    address = ObjectAddress("keelson.dev/v1", "Rollout", namespace: namespace, name: name)
-    let deployment = ObjectAddress("apps/v1", "Deployment", namespace: namespace, name: name)
+    address = APIObjectReference("keelson.dev/v1", "Rollout", namespace: namespace, name: name)
+    let deployment = APIObjectReference("apps/v1", "Deployment", namespace: namespace, name: name)
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
 
     // Check the ConfigMap that enables the add-on, because the Rollout kind outlives the add-on if
     // it has objects. Only a 404 counts, because not every user may read that ConfigMap.
     let isDisabled =
-      try await api.send("GET", ObjectAddress.replicaOverrideSwitch.path).status.rawValue == 404
+      try await api.send("GET", APIObjectReference.replicaOverrideSwitch.path).status.rawValue
+      == 404
     guard !isDisabled, let found = try await api.get(address.watchPath)?["items"]?.array else {
       throw CommandError(
         "the rollouts add-on is not enabled",

@@ -88,8 +88,8 @@ extension CommandConsole {
       environment: environmentVariables(),
       isRoot: Machine.userID == 0,
       isTerminal: StandardStream.output.isTerminal,
-      write: { emit($0, to: .output) },
-      writeError: { emit($0, to: .error) },
+      write: { writeOrExit($0, to: .output) },
+      writeError: { writeOrExit($0, to: .error) },
       lines: standardInputLines,
       readAll: { readStandardInput() },
       readFile: { (path) throws(CommandFailure) in try readFileIfExists(path) },
@@ -104,7 +104,7 @@ extension CommandConsole {
       decodeRecord: NetworkRecordFormatter.json)
   }
 
-  private static func emit(_ bytes: Bytes, to stream: StandardStream) {
+  private static func writeOrExit(_ bytes: Bytes, to stream: StandardStream) {
     do {
       try stream.write(bytes)
     } catch {

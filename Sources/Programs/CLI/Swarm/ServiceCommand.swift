@@ -32,7 +32,7 @@ extension Command {
         .map(String.init)
       spec.setVariables(lines, environment: environmentVariables())
     }
-    try call.report(spec.apply(call.values, environment: environmentVariables()))
+    try call.reportFindings(spec.apply(call.values, environment: environmentVariables()))
     let plan = try await call.swarm.deploy(spec, as: .creation)
     printOutput(try await call.swarm.service(spec.name).id)
     try await call.waitForConvergence([plan])
@@ -87,7 +87,7 @@ extension Command {
   } run: { call in
     if call.values.boolean("rollback") { return try await rollBackService(call) }
     var spec = try await call.swarm.service(call.operands[0]).spec
-    try call.report(spec.apply(call.values, environment: environmentVariables()))
+    try call.reportFindings(spec.apply(call.values, environment: environmentVariables()))
     let plan = try await call.swarm.deploy(spec, as: .update)
     printOutput(call.operands[0])
     try await call.waitForConvergence([plan])

@@ -35,7 +35,7 @@ extension Command {
     let stack = try Stack(
       call.operands[0], project: project, contents: loader.secretAndConfigContents(of: project),
       resolvesImages: call.values.text("resolve-image") != "never")
-    try call.report(loader.warnings + stack.findings)
+    try call.reportFindings(loader.warnings + stack.findings)
     try await call.waitForConvergence(
       call.swarm.deploy(stack, prunes: call.values.boolean("prune")))
   }

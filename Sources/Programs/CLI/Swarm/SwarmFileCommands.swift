@@ -4,10 +4,10 @@ import Docker
 import DockerCore
 
 extension Command {
-  static let secret = makeFileCommandGroup(.secret)
-  static let config = makeFileCommandGroup(.config)
+  static let secret = makeSecretOrConfigCommandGroup(.secret)
+  static let config = makeSecretOrConfigCommandGroup(.config)
 
-  private static func makeFileCommandGroup(_ kind: SwarmSecretOrConfig.Kind) -> Command {
+  private static func makeSecretOrConfigCommandGroup(_ kind: SwarmSecretOrConfig.Kind) -> Command {
     let noun = kind.rawValue
     let create = swarmSubcommand(
       "\(noun) create NAME FILE|-", "Create a \(noun) from a file or standard input."
@@ -24,19 +24,20 @@ extension Command {
     ) { call in
       let columns =
         kind == .secret ? SwarmSecretOrConfig.secretColumns : SwarmSecretOrConfig.columns
-      try call.printList(await call.swarm.files(kind), columns: columns)
+      try call.printList(await call.swarm.secretsOrConfigs(kind), columns: columns)
     }
     let inspect = swarmSubcommand(
       "\(noun) inspect NAME...", "Show detailed information about \(noun)s.",
       flags: SwarmFlags.declareInspectFlags
     ) { call in
-      let files = try await call.swarm.files(kind)
+      let files = try await call.swarm.secretsOrConfigs(kind)
       try await call.printInspectOutput { try files.findByNameOrID(noun, $0).inspection }
     }
     let remove = swarmSubcommand("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") {
       call in
       try await call.forEachContinuingOnError(call.operands) { reference in
-        try await call.swarm.remove(call.swarm.files(kind).findByNameOrID(noun, reference))
+        try await call.swarm.remove(
+          call.swarm.secretsOrConfigs(kind).findByNameOrID(noun, reference))
         printOutput(reference)
       }
     }

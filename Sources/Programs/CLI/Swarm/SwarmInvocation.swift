@@ -32,7 +32,7 @@ struct SwarmInvocation: Sendable {
   }
 
   /// Prints the findings, and throws if one of them is an error.
-  func report(_ findings: [ComposeFinding]) throws {
+  func reportFindings(_ findings: [ComposeFinding]) throws {
     for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
     if findings.contains(where: \.isError) { throw AlreadyReportedError() }
   }

@@ -36,12 +36,12 @@ extension Command {
     guard !query.name.isEmpty else {
       let report = CommandReport.listReport(
         list, showsNamespaces: query.namespace.isEmpty, now: now)
-      try values.show(
+      try values.printReport(
         report, ifEmpty: "No matching pods were deleted from \(scope) in the last 24 hours.")
       return 0
     }
     let emptyMessage = "No pod \"\(query.name)\" was deleted from \(scope) in the last 24 hours."
-    try values.show(.detailReport(list, now: now), ifEmpty: emptyMessage)
+    try values.printReport(.detailReport(list, now: now), ifEmpty: emptyMessage)
     return list.pods.isEmpty ? 1 : 0
   }
 }

@@ -17,12 +17,12 @@ extension FlagSet {
     }
     flags.declare(
       "selector", letter: "l", .text, help: "label selector to filter by, such as app=web")
-    flags.declareReportOutput()
+    flags.declareReportOutputFlag()
     flags.declareAPIAccessFlags()
     return flags
   }
 
-  mutating func declareReportOutput() {
+  mutating func declareReportOutputFlag() {
     declare(
       "output", letter: "o", .text,
       help: "output format; the only accepted value is json (default: human-readable text)")
@@ -43,7 +43,7 @@ extension FlagValues {
   }
 
   /// Prints the report in the format that `--output` specifies.
-  func show(_ report: CommandReport, ifEmpty emptyMessage: String) throws(InvalidFlagError) {
+  func printReport(_ report: CommandReport, ifEmpty emptyMessage: String) throws(InvalidFlagError) {
     switch text("output") {
     case "json": printOutput(report.json.text(.indented))
     case "" where report.text.isEmpty: printError(emptyMessage)

@@ -17,7 +17,7 @@ extension Command {
     .reportFlags("top pool", operands: "", isNamespaced: false)
   } run: { flags, arguments in
     runTop(flags, arguments) { values, collector in
-      try values.show(
+      try values.printReport(
         .totalsReport(of: try await collector.fetchNodeSummaries()), ifEmpty: "No nodes found.")
     }
   }
@@ -36,7 +36,8 @@ extension Command {
     runTop(flags, arguments) { values, collector in
       let order = try topSortOrder(values, ofPods: false)
       let nodes = try await collector.fetchNodeSummaries()
-      try values.show(.nodesReport(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
+      try values.printReport(
+        .nodesReport(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
     }
   }
 
@@ -55,7 +56,7 @@ extension Command {
       let order = try topSortOrder(values, ofPods: true)
       let namespace = values.selectedNamespace(of: collector.client)
       let pods = try await collector.fetchPodSummaries(in: namespace)
-      try values.show(
+      try values.printReport(
         .podsReport(order?.sorted(pods) ?? pods, showsNamespaces: namespace.isEmpty),
         ifEmpty: namespace.isEmpty ? "No pods found." : "No pods found in \(namespace).")
     }

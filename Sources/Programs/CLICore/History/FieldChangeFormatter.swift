@@ -42,8 +42,10 @@ enum FieldChangeFormatter {
   }
 
   private static func changedLines(from oldText: String, to newText: String) -> [String] {
-    func splitLines(_ text: String) -> ArraySlice<ExactString> {
-      text.split(byte: "\n", omittingEmptySubsequences: false).map { ExactString(String($0)) }[...]
+    func splitLines(_ text: String) -> ArraySlice<ByteComparedString> {
+      text.split(byte: "\n", omittingEmptySubsequences: false).map {
+        ByteComparedString(String($0))
+      }[...]
     }
     var (old, new) = (splitLines(oldText), splitLines(newText))
     while let first = old.first, first == new.first {

@@ -7,7 +7,7 @@ import Objects
 public enum NetworkRecordFormatter {
   /// Returns the record as JSON, or nil if the key is not a record's or the value is corrupt.
   public static func json(key: Bytes, value: Bytes) -> JSONValue? {
-    switch NetworkKey(key).flatMap({ try? NetworkChange(key: $0, value: value) }) {
+    switch NetworkRecordKey(key).flatMap({ try? NetworkChange(key: $0, value: value) }) {
     case .service(_, let record?)?: json(record)
     case .endpoints(_, _, let record?)?:
       ["ports": json(record.ports), "endpoints": .array(record.endpoints.map(json))]

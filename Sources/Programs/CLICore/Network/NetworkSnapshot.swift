@@ -70,10 +70,10 @@ public struct NetworkSnapshot: Sendable {
 
   /// Returns a node's DNS server. Each node runs its own, and all have the same address.
   func nameServer(on node: String, _ family: IPFamily) -> NetworkPeer? {
-    guard let address = network(of: node, family)?.nameServer else { return nil }
+    guard let address = networkSettings(of: node, family)?.nameServer else { return nil }
     return NetworkPeer(
       title: "the DNS server (namespace kube-system, label k8s-app=kube-dns)", address: address,
-      node: node, identity: .nameServer(at: [address]))
+      node: node, identity: .syntheticCoreDNSPod(at: [address]))
   }
 
   /// Returns the service table row that a node's kernel should have, computed by the proxy's own
@@ -81,7 +81,9 @@ public struct NetworkSnapshot: Sendable {
   func expectedVirtualService(_ frontend: Frontend, of service: StoredObject, on node: String)
     -> VirtualService?
   {
-    guard let network = network(of: node, frontend.endpoint.address.family) else { return nil }
+    guard let network = networkSettings(of: node, frontend.endpoint.address.family) else {
+      return nil
+    }
     var table = NodeServiceTable(node: node, networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
     _ = table.apply(
@@ -91,7 +93,7 @@ public struct NetworkSnapshot: Sendable {
     return table.rows[frontend]
   }
 
-  private func network(of node: String, _ family: IPFamily) -> NodeNetworkSettings? {
+  private func networkSettings(of node: String, _ family: IPFamily) -> NodeNetworkSettings? {
     guard let address = address(ofNode: node, family),
       let services = serviceRanges.first(of: family)
     else { return nil }

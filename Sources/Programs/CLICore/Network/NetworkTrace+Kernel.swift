@@ -18,7 +18,7 @@ extension NetworkTrace {
           + "\(response.values.joined(separator: ", ")); check the node's proxy with 'keelson "
           + "status'")
     }
-    recordPass(.rule, "the Service rules on \(node) include these endpoints")
+    recordPassedCheck(.rule, "the Service rules on \(node) include these endpoints")
   }
 
   mutating func probeRoutes(of path: ConnectionPath) throws(TraceInterruption) {
@@ -44,7 +44,7 @@ extension NetworkTrace {
       }
       if server.pod != nil { try probeRoute(from: server, to: client.address, of: client.title) }
     }
-    recordPass(.route, "routes exist in both directions")
+    recordPassedCheck(.route, "routes exist in both directions")
   }
 
   func probeRoute(from peer: NetworkPeer, to address: IPAddress, of owner: String? = nil)
@@ -92,18 +92,18 @@ extension NetworkTrace {
           + (others.isEmpty || path.entry == nil ? "" : "; correct the Service's targetPort"))
     }
     if count > 0 {
-      recordPass(
+      recordPassedCheck(
         .process, "\(count == 1 ? "a process is" : "processes are") listening on the target port")
     }
   }
 
   /// Sends test packets. Only TCP confirms that a packet arrived, and no agent can send as an
   /// external client.
-  mutating func sendPackets(on path: ConnectionPath) throws(TraceInterruption) {
+  mutating func sendTestPackets(on path: ConnectionPath) throws(TraceInterruption) {
     guard request.transport == .tcp, let node = path.client.node else {
       let reason =
         request.transport == .tcp ? "from outside the cluster" : "over \(request.transport)"
-      return recordPass(
+      return recordPassedCheck(
         .packets, "this check cannot send test packets \(reason), so it cannot detect a firewall")
     }
     // Connect to each endpoint directly first, to distinguish a network problem from a broken
@@ -128,6 +128,6 @@ extension NetworkTrace {
           + "is missing or a firewall rule blocks the connection; run 'nft list ruleset' on that "
           + "node")
     }
-    recordPass(.packets, "connected to \(path.destination)")
+    recordPassedCheck(.packets, "connected to \(path.destination)")
   }
 }

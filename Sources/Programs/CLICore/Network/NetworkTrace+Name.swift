@@ -43,7 +43,7 @@ extension NetworkTrace {
         "\(name) resolves to \(address) in \(pod.title), but the IP of \(service.title) "
           + "is \(clusterIP); check the pod's hostname, hostAliases and dnsConfig")
     }
-    recordPass(.name, "\(name) resolves to \(response.values.joined(separator: ", "))")
+    recordPassedCheck(.name, "\(name) resolves to \(response.values.joined(separator: ", "))")
     return address
   }
 

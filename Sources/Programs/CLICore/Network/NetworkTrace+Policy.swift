@@ -27,7 +27,7 @@ extension NetworkTrace {
         try checkPolicy(.ingress, from: ingressSource, to: server, request.transport, port))
     }
     let text = messages.compactMap(\.self).sorted().joined(separator: "; ")
-    recordPass(.policy, text.isEmpty ? "no network policy applies" : text)
+    recordPassedCheck(.policy, text.isEmpty ? "no network policy applies" : text)
   }
 
   /// Throws if policies deny the connection. Otherwise, returns the reason that it is allowed, if

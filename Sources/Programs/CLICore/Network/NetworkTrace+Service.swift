@@ -6,7 +6,8 @@ import Objects
 
 /// Finds the Service for an address, and the endpoints to which it should forward.
 extension NetworkTrace {
-  mutating func path(from client: NetworkPeer, to address: IPAddress) throws(TraceInterruption)
+  mutating func connectionPath(from client: NetworkPeer, to address: IPAddress)
+    throws(TraceInterruption)
     -> ConnectionPath
   {
     let host = snapshot.peer(at: address)
@@ -16,23 +17,24 @@ extension NetworkTrace {
     }
     // Several Services may share an external address.
     if let service = owners.first(where: { port(of: $0, \.number) != nil }) ?? owners.first {
-      return try path(
+      return try connectionPath(
         from: client, to: service, at: address, port: try requestedPort(of: service).number)
     }
     if host.pod == nil, let node = host.node, let number = request.port,
       let service = snapshot[.service].first(where: { port(of: $0, \.nodePort) != nil })
     {
-      return try path(from: client, to: service, at: address, port: number, entry: node)
+      return try connectionPath(from: client, to: service, at: address, port: number, entry: node)
     }
     guard !snapshot.serviceRanges.contains(where: { $0.contains(address) }) else {
       throw TraceInterruption(.service, "no Service has the address \(address)")
     }
-    return try path(from: client, to: host)
+    return try connectionPath(from: client, to: host)
   }
 
   /// Returns the path to a Service. A client outside the cluster uses the Service's external
   /// address, or else its node port on the first node.
-  mutating func path(from client: NetworkPeer, to service: StoredObject) throws(TraceInterruption)
+  mutating func connectionPath(from client: NetworkPeer, to service: StoredObject)
+    throws(TraceInterruption)
     -> ConnectionPath
   {
     let record = ServiceRecord(service.json)
@@ -47,17 +49,17 @@ extension NetworkTrace {
     }
     let port = try requestedPort(of: service)
     if client.node == nil, let address = record.allExternalAddresses.first(of: family) {
-      return try path(from: client, to: service, at: address, port: port.number)
+      return try connectionPath(from: client, to: service, at: address, port: port.number)
     }
     if client.node == nil, let number = port.nodePort, let node = snapshot[.node].first?.meta.name,
       let address = snapshot.address(ofNode: node, family)
     {
-      return try path(from: client, to: service, at: address, port: number, entry: node)
+      return try connectionPath(from: client, to: service, at: address, port: number, entry: node)
     }
-    return try path(from: client, to: service, at: clusterIP, port: port.number)
+    return try connectionPath(from: client, to: service, at: clusterIP, port: port.number)
   }
 
-  private mutating func path(
+  private mutating func connectionPath(
     from client: NetworkPeer, to service: StoredObject, at address: IPAddress, port: UInt16,
     entry: String? = nil
   ) throws(TraceInterruption) -> ConnectionPath {
@@ -92,7 +94,7 @@ extension NetworkTrace {
     let shown = row.backends.prefix(Self.probedMax).map(\.description).joined(separator: ", ")
     let more =
       row.backends.count > Self.probedMax ? " and \(row.backends.count - Self.probedMax) more" : ""
-    recordPass(
+    recordPassedCheck(
       .service, "\(frontend) is \(service.title), which \(node) forwards to \(shown)\(more)")
     return ConnectionPath(
       client: client, destination: frontend.endpoint,

@@ -61,12 +61,12 @@ public struct NetworkTrace: Sendable {
   ) -> Outcome {
     var trace = NetworkTrace(snapshot: snapshot, request: request, responses: responses)
     do throws(TraceInterruption) {
-      let path = try trace.path(from: try trace.resolveClient())
+      let path = try trace.connectionPath(from: try trace.resolveClient())
       try trace.checkPolicies(on: path)
       try trace.probeServiceRule(of: path)
       try trace.probeRoutes(of: path)
       try trace.probeListeningPorts(of: path)
-      try trace.sendPackets(on: path)
+      try trace.sendTestPackets(on: path)
       return .finished(passed: trace.passed, failure: nil)
     } catch {
       switch error {
@@ -76,7 +76,7 @@ public struct NetworkTrace: Sendable {
     }
   }
 
-  mutating func recordPass(_ stage: Stage, _ text: String) {
+  mutating func recordPassedCheck(_ stage: Stage, _ text: String) {
     passed.append(Finding(stage: stage, text: text))
   }
 
@@ -126,21 +126,24 @@ public struct NetworkTrace: Sendable {
     return NetworkPeer(pod: pod, at: address)
   }
 
-  private mutating func path(from client: NetworkPeer) throws(TraceInterruption) -> ConnectionPath {
+  private mutating func connectionPath(from client: NetworkPeer) throws(TraceInterruption)
+    -> ConnectionPath
+  {
     switch request.target {
-    case .address(let address): return try path(from: client, to: address)
-    case .pod(let name): return try path(from: client, to: try peer(ofPod: name))
-    case .name(let name): return try path(from: client, to: try resolve(name, for: client))
+    case .address(let address): return try connectionPath(from: client, to: address)
+    case .pod(let name): return try connectionPath(from: client, to: try peer(ofPod: name))
+    case .name(let name):
+      return try connectionPath(from: client, to: try resolve(name, for: client))
     case .service(let name):
       guard let service = snapshot.object(.service, name) else {
         throw TraceInterruption(
           .service, "Service \(name.name) not found in namespace \(name.namespace)")
       }
-      return try path(from: client, to: service)
+      return try connectionPath(from: client, to: service)
     }
   }
 
-  func path(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption)
+  func connectionPath(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption)
     -> ConnectionPath
   {
     let declared = (server.pod?.json["spec"]?["containers"]?.array ?? [])

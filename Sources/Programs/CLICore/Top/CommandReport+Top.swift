@@ -4,14 +4,14 @@ import Objects
 extension CommandReport {
   /// Returns one row per resource. The column PHYSICAL appears if nodes share a host.
   public static func totalsReport(of nodes: [NodeResourceSummary]) -> CommandReport {
-    let pool = NodeResourcePool(nodes: nodes)
+    let pool = NodeResourceAggregator(nodes: nodes)
     let hiddenCount = pool.sharedHosts.isEmpty ? 1 : 0
     var json = JSONObject()
     json["nodes"] = .number(Int64(nodes.count))
     json["hosts"] = .number(Int64(Set(nodes.map(\.host)).count))
     var rows: [[String]] = []
     for resource in TopResource.allCases {
-      let (totals, physical) = (pool[resource], pool.physicalTotal(resource))
+      let (totals, physical) = (pool[resource], pool.totalCountingHostsOnce(resource))
       var values = totals.json
       values["physical"] = .number(physical)
       json[resource.jsonName] = .object(values)
@@ -37,7 +37,7 @@ extension CommandReport {
     }
     return CommandReport(
       text: formatTable(["NAME"] + heading, nodes.map(\.row)),
-      json: ["items": .array(nodes.map(\.json))], notes: NodeResourcePool(nodes: nodes).notes)
+      json: ["items": .array(nodes.map(\.json))], notes: NodeResourceAggregator(nodes: nodes).notes)
   }
 
   /// Returns a row for each pod, with three columns for each resource.

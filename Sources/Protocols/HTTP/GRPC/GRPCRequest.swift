@@ -33,7 +33,7 @@ public struct GRPCRequest: Equatable, Sendable {
     self.fields = fields
     path = fields[FieldName.path] ?? Bytes()
     if let text = fields[FieldName.grpcTimeout] {
-      guard let timeout = Self.nanoseconds(timeout: text) else {
+      guard let timeout = Self.parseNanoseconds(timeout: text) else {
         throw .rejected(GRPCStatus(.internalError, "malformed grpc-timeout: \(text.text)"))
       }
       timeoutNanoseconds = timeout
@@ -52,7 +52,7 @@ public struct GRPCRequest: Equatable, Sendable {
   }
 
   /// Parses a timeout of 1...8 digits and a unit (H, M, S, m, u or n). Saturates on overflow.
-  public static func nanoseconds(timeout text: Bytes) -> UInt64? {
+  public static func parseNanoseconds(timeout text: Bytes) -> UInt64? {
     guard (2...9).contains(text.count), let value = parseDecimal(text.prefix(text.count - 1)) else {
       return nil
     }

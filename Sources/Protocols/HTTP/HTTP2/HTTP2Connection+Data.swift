@@ -6,26 +6,26 @@ extension HTTP2Connection {
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let body = try unpadded(header, payload)
-    switch try admitData(header, bodyBytes: body.count) {
+    switch try applyFlowControlToDataFrame(header, bodyBytes: body.count) {
     case .discarded(let event): return event
     case .accepted(let slot):
-      finishData(header, slot)
+      finishDataFrame(header, slot)
       let endStream = header.has(FrameFlags.endStream)
       guard !body.isEmpty || endStream else { return nil }
       return .data(stream: header.stream, body, endStream: endStream)
     }
   }
 
-  private enum DataAdmission {
+  private enum DataFrameDecision {
     case accepted(slot: Int)
     case discarded(HTTP2Event?)
   }
 
   /// Subtracts a DATA frame's size from the flow-control windows and the remaining content length.
   /// `bodyBytes` excludes padding.
-  private mutating func admitData(
+  private mutating func applyFlowControlToDataFrame(
     _ header: FrameHeader, bodyBytes: Int
-  ) throws(HTTP2ConnectionError) -> DataAdmission {
+  ) throws(HTTP2ConnectionError) -> DataFrameDecision {
     let stream = header.stream
     guard stream != 0 else { throw header.streamError }
     guard header.length <= receiveWindow else { throw .flowControl }
@@ -33,7 +33,7 @@ extension HTTP2Connection {
     uncredited += header.length
     updateConnectionWindow()
     let endStream = header.has(FrameFlags.endStream)
-    if bodyBytes == 0 && !endStream { try spendControlBudget() }
+    if bodyBytes == 0 && !endStream { try spendControlFrameBudget() }
     guard let slot = streams.findAndCacheSlot(stream) else {
       guard !isIdle(stream) else { throw header.streamError }
       return .discarded(try receiveOnClosedStream(stream))
@@ -67,7 +67,7 @@ extension HTTP2Connection {
   }
 
   /// Updates the stream after the last byte of an accepted frame has been delivered.
-  private mutating func finishData(_ header: FrameHeader, _ slot: Int) {
+  private mutating func finishDataFrame(_ header: FrameHeader, _ slot: Int) {
     if header.has(FrameFlags.endStream) {
       closeRemoteSide(slot)
     } else {
@@ -83,8 +83,10 @@ extension HTTP2Connection {
       && header.length >= DataInProgress.bytesMin
   }
 
-  mutating func startLongData(_ header: FrameHeader) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    switch try admitData(header, bodyBytes: header.length) {
+  mutating func startLongDataFrame(_ header: FrameHeader) throws(HTTP2ConnectionError)
+    -> HTTP2Event?
+  {
+    switch try applyFlowControlToDataFrame(header, bodyBytes: header.length) {
     case .discarded(let event):
       longData = DataInProgress(header: header, remaining: header.length, isAccepted: false)
       return event
@@ -95,7 +97,7 @@ extension HTTP2Connection {
   }
 
   /// Delivers the received part of a long frame.
-  mutating func receiveLongData(_ input: inout Bytes) -> HTTP2Event? {
+  mutating func receiveLongDataFramePart(_ input: inout Bytes) -> HTTP2Event? {
     guard var data = longData else { return nil }
     let part = input.prefix(data.remaining)
     input = input.dropFirst(part.count)
@@ -105,7 +107,7 @@ extension HTTP2Connection {
     guard data.isAccepted, let slot = streams.findAndCacheSlot(data.header.stream) else {
       return nil
     }
-    if data.remaining == 0 { finishData(data.header, slot) }
+    if data.remaining == 0 { finishDataFrame(data.header, slot) }
     let endsHere = data.remaining == 0 && data.header.has(FrameFlags.endStream)
     return .data(stream: data.header.stream, part, endStream: endsHere)
   }

@@ -77,7 +77,7 @@ extension HTTP2Connection {
 
   /// Records that a stream in `readyStreams` was closed. Its ID stays and is skipped until too many
   /// stale IDs accumulate.
-  mutating func markReadyEntryStale() {
+  mutating func recordClosedStreamInReadyQueue() {
     staleReadyCount += 1
     guard staleReadyCount > 64, staleReadyCount > readyStreams.count / 2 else { return }
     var active = Deque<UInt32>()

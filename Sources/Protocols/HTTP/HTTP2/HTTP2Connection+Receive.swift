@@ -40,7 +40,7 @@ extension HTTP2Connection {
   private mutating func receiveFrame(
     _ input: inout Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    if longData != nil { return receiveLongData(&input) }
+    if longData != nil { return receiveLongDataFramePart(&input) }
     if partial.isEmpty, input.count >= FrameHeader.bytes {
       let header = FrameHeader(input)
       try validateFrameHeader(header)
@@ -52,7 +52,7 @@ extension HTTP2Connection {
       }
       if isLongDataFrame(header) {
         input = input.dropFirst(FrameHeader.bytes)
-        return try startLongData(header)
+        return try startLongDataFrame(header)
       }
     }
     bufferPartialFrame(to: FrameHeader.bytes, from: &input)
@@ -61,7 +61,7 @@ extension HTTP2Connection {
     try validateFrameHeader(header)
     if isLongDataFrame(header) {
       partial.removeAll()
-      return try startLongData(header)
+      return try startLongDataFrame(header)
     }
     bufferPartialFrame(to: FrameHeader.bytes + header.length, from: &input)
     guard partial.count == FrameHeader.bytes + header.length else { return nil }
@@ -107,12 +107,12 @@ extension HTTP2Connection {
     case FrameType.goAway: return try receiveGoAway(header, payload)
     case FrameType.windowUpdate: return try receiveWindowUpdate(header, payload)
     default:
-      try spendControlBudget()  // RFC 9113 §5.5: unknown types are ignored.
+      try spendControlFrameBudget()  // RFC 9113 §5.5: unknown types are ignored.
       return nil
     }
   }
 
-  mutating func spendControlBudget(_ amount: Int = 1) throws(HTTP2ConnectionError) {
+  mutating func spendControlFrameBudget(_ amount: Int = 1) throws(HTTP2ConnectionError) {
     try controlBudget.spend(amount, orThrow: .controlFlood)
   }
 
@@ -137,7 +137,7 @@ extension HTTP2Connection {
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard header.stream != 0 else { throw header.streamError }
-    try spendControlBudget()
+    try spendControlFrameBudget()
     // Priorities are deprecated and ignored (RFC 9113 §5.3.2), but the frame size is still checked
     // (§6.3).
     guard payload.count == 5 else {
@@ -153,7 +153,7 @@ extension HTTP2Connection {
     guard payload.count == 4 else { throw header.sizeError }
     guard header.stream != 0, !isIdle(header.stream) else { throw header.streamError }
     guard let slot = streams.findAndCacheSlot(header.stream) else {
-      try spendControlBudget()
+      try spendControlFrameBudget()
       return nil
     }
     if role == .server { try resetBudget.spend(orThrow: .rapidReset) }
@@ -171,7 +171,7 @@ extension HTTP2Connection {
     hasReceivedSettings = true
     // SETTINGS can affect every stream, so it uses more of `controlBudget` than other control
     // frames.
-    try spendControlBudget(isAck ? 1 : 10)
+    try spendControlFrameBudget(isAck ? 1 : 10)
     guard !isAck else { return nil }
     let before = peerSettings
     for offset in stride(from: 0, to: payload.count, by: 6) {
@@ -212,7 +212,7 @@ extension HTTP2Connection {
     guard header.stream == 0 else { throw header.streamError }
     guard payload.count == 8 else { throw header.sizeError }
     let opaque = UInt64(payload.bigEndian32(at: 0)) << 32 | UInt64(payload.bigEndian32(at: 4))
-    try spendControlBudget()
+    try spendControlFrameBudget()
     if header.has(FrameFlags.ack) { return .pong(opaque) }
     try checkOutputFlood()
     writePing(opaque, flags: FrameFlags.ack)
@@ -224,7 +224,7 @@ extension HTTP2Connection {
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard header.stream == 0 else { throw header.streamError }
     guard payload.count >= 8 else { throw header.sizeError }
-    try spendControlBudget()
+    try spendControlFrameBudget()
     let last = payload.bigEndian32(at: 0) & 0x7FFF_FFFF
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 4))
     hasReceivedGoAway = true
@@ -242,7 +242,7 @@ extension HTTP2Connection {
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     guard payload.count == 4 else { throw header.sizeError }
-    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControlBudget() }
+    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControlFrameBudget() }
     let increment = Int(payload.bigEndian32(at: 0) & 0x7FFF_FFFF)
     if header.stream == 0 {
       guard increment > 0 else { throw .zeroIncrement }

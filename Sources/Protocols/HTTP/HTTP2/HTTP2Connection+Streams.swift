@@ -112,7 +112,7 @@ extension HTTP2Connection {
       return try resetStreamWithError(stream, .protocolError)
     }
     if validation.isInformational {
-      try spendControlBudget()
+      try spendControlFrameBudget()
       return nil
     }
     streams[slot].hasReceivedHeaders = true
@@ -183,7 +183,7 @@ extension HTTP2Connection {
   mutating func removeStream(_ slot: Int) {
     if streams[slot].isScheduled {
       streams[slot].isScheduled = false
-      markReadyEntryStale()
+      recordClosedStreamInReadyQueue()
     }
     streams.remove(slot: slot)
   }

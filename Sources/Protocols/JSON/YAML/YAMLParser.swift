@@ -121,7 +121,7 @@ struct YAMLParser {
     }
   }
 
-  private mutating func countValues(_ more: Int, at location: TextPosition) throws(YAMLError) {
+  private mutating func addToValueCount(_ more: Int, at location: TextPosition) throws(YAMLError) {
     let (sum, overflow) = values.addingReportingOverflow(more)
     guard !overflow, sum <= options.valuesMax else {
       throw makeError(.tooManyValues(limit: options.valuesMax), at: location)
@@ -130,7 +130,7 @@ struct YAMLParser {
   }
 
   /// Checks the size and the depth of the document with an alias expanded.
-  private mutating func countAlias(of value: ParsedValue, at location: TextPosition)
+  private mutating func checkAliasExpansionLimits(of value: ParsedValue, at location: TextPosition)
     throws(YAMLError)
   {
     let size = JSONSize(of: value.json)
@@ -153,7 +153,7 @@ struct YAMLParser {
   private mutating func makeScalar(
     _ json: JSONValue, at location: TextPosition
   ) throws(YAMLError) -> ParsedValue {
-    try countValues(1, at: location)
+    try addToValueCount(1, at: location)
     return ParsedValue(json: json, node: addPositionNode(at: location), count: 1)
   }
 
@@ -164,8 +164,8 @@ struct YAMLParser {
         throw makeError(.unknownAnchor(name), at: start)
       }
       next += 1
-      try countValues(value.count, at: start)
-      try countAlias(of: value, at: start)
+      try addToValueCount(value.count, at: start)
+      try checkAliasExpansionLimits(of: value, at: start)
       return value
     }
     var anchor: String?
@@ -290,7 +290,7 @@ struct YAMLParser {
   private mutating func finishSequence(_ sequence: SequenceInProgress) throws(YAMLError)
     -> ParsedValue
   {
-    try countValues(1, at: positions.nodes[sequence.node].position)
+    try addToValueCount(1, at: positions.nodes[sequence.node].position)
     return ParsedValue(json: .array(sequence.elements), node: sequence.node, count: sequence.count)
   }
 
@@ -418,7 +418,7 @@ struct YAMLParser {
 
   private mutating func finishMapping(_ mapping: MappingInProgress) throws(YAMLError) -> ParsedValue
   {
-    try countValues(1, at: positions.nodes[mapping.node].position)
+    try addToValueCount(1, at: positions.nodes[mapping.node].position)
     return ParsedValue(json: .object(mapping.object), node: mapping.node, count: mapping.count)
   }
 }

@@ -96,7 +96,7 @@ public final class GRPCCall {
   /// Cancels the call. Its handler receives `.ended(.cancelled)` immediately.
   public func cancel() {
     loop.preconditionOnLoop()
-    end(.cancelled, resetting: true)
+    endCall(.cancelled, resetting: true)
   }
 
   /// Whether unsent messages exceeded the high watermark. If so, `.writable` will follow.
@@ -142,7 +142,7 @@ public final class GRPCCall {
     if !isEnded { handler(event) }
   }
 
-  func end(_ error: GRPCCallError?, resetting: Bool = false) {
+  func endCall(_ error: GRPCCallError?, resetting: Bool = false) {
     guard !isEnded else { return }
     isEnded = true
     if let timer = timer.take() { loop.cancel(timer) }
@@ -156,6 +156,6 @@ public final class GRPCCall {
 
   private func handleDeadlineExceeded() {
     timer = nil
-    end(.deadlineExceeded(wasSent: wasSent), resetting: true)
+    endCall(.deadlineExceeded(wasSent: wasSent), resetting: true)
   }
 }

@@ -157,7 +157,7 @@ public final class GRPCClient {
     // Empty the queue first, so that calls started by the handlers do not fail too but use a new
     // connection.
     var failed = exchange(&waiting, with: Deque())
-    while let call = failed.popFirst() { call.end(error) }
+    while let call = failed.popFirst() { call.endCall(error) }
   }
 
   /// Fails the waiting calls after a connection ended before the server sent any data.

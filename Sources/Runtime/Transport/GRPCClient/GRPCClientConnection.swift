@@ -174,7 +174,7 @@ final class GRPCClientConnection: ChannelDelegate {
     if let timer = firstByteTimer.take() { loop.cancel(timer) }
     client?.detach(self)
     // End the calls in the order in which they started.
-    for (_, call) in calls.sorted(by: { $0.key < $1.key }) { call.end(.lost(loss)) }
+    for (_, call) in calls.sorted(by: { $0.key < $1.key }) { call.endCall(.lost(loss)) }
     calls.removeAll()
   }
 
@@ -221,20 +221,22 @@ final class GRPCClientConnection: ChannelDelegate {
     case .headers(let stream, let fields, let endStream):
       guard let call = calls[stream] else { return }
       call.httpStatus = fields[FieldName.status]
-      if endStream { return end(call, GRPCStatus(trailers: fields, httpStatus: call.httpStatus)) }
+      if endStream {
+        return finishCall(call, GRPCStatus(trailers: fields, httpStatus: call.httpStatus))
+      }
       call.emit(.opened)
     case .data(let stream, let bytes, let endStream):
       guard let call = calls[stream] else { return }
       handleData(bytes, call)
       if endStream, !call.isEnded {
-        end(call, GRPCStatus(trailers: HeaderFields(), httpStatus: call.httpStatus))
+        finishCall(call, GRPCStatus(trailers: HeaderFields(), httpStatus: call.httpStatus))
       }
     case .trailers(let stream, let fields):
       guard let call = calls[stream] else { return }
-      end(call, GRPCStatus(trailers: fields, httpStatus: call.httpStatus))
+      finishCall(call, GRPCStatus(trailers: fields, httpStatus: call.httpStatus))
     case .reset(let stream, let code):
       guard let call = calls[stream] else { return }
-      call.end(code == .refusedStream ? .notProcessed : .lost(.reset(code)))
+      call.endCall(code == .refusedStream ? .notProcessed : .lost(.reset(code)))
     case .writable(let stream): calls[stream]?.emit(.writable)
     case .pong, .oversizedHeaders: break
     case .goAway:
@@ -254,21 +256,21 @@ final class GRPCClientConnection: ChannelDelegate {
     do {
       try call.reader.receive(bytes, into: &messages)
     } catch {
-      return call.end(.status(error), resetting: true)
+      return call.endCall(.status(error), resetting: true)
     }
     for message in messages { call.emit(.message(message)) }
   }
 
-  private func end(_ call: GRPCCall, _ status: GRPCStatus) {
+  private func finishCall(_ call: GRPCCall, _ status: GRPCStatus) {
     // The server's END_STREAM may arrive before the client's, so the stream must be reset.
     guard status.code == GRPCStatus.ok.code else {
-      return call.end(.status(status), resetting: true)
+      return call.endCall(.status(status), resetting: true)
     }
     guard call.reader.isAtBoundary else {
       let truncated = GRPCStatus(.internalError, "the response contains a truncated message")
-      return call.end(.status(truncated), resetting: true)
+      return call.endCall(.status(truncated), resetting: true)
     }
-    call.end(nil, resetting: true)
+    call.endCall(nil, resetting: true)
   }
 
   func scheduleFlush() {

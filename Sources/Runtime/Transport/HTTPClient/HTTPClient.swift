@@ -204,10 +204,10 @@ public struct HTTPClient: Sendable {
   ) {
     precondition(!servers.isEmpty, "a request needs a server")
     state.queue.append((request, servers, timeout, completion))
-    if state.queue.count == 1 { sendFirstQueued() }
+    if state.queue.count == 1 { sendFirstQueuedRequest() }
   }
 
-  private func sendFirstQueued(failures: Int = 0) {
+  private func sendFirstQueuedRequest(failures: Int = 0) {
     guard let (request, servers, timeout, completion) = state.queue.first else { return }
     let server = servers[state.failoverCount % servers.count]
     if state.queueConnection?.server != server { state.queueConnection?.cancel() }
@@ -216,7 +216,7 @@ public struct HTTPClient: Sendable {
     state.queueConnection?.fetch(request, timeout: timeout, bodyBytesMax: bodyBytesMax) { outcome in
       if case .success(let response) = outcome, response.status != .serviceUnavailable {
         _ = state.queue.popFirst()
-        sendFirstQueued()
+        sendFirstQueuedRequest()
         return completion(outcome)
       }
       state.queueConnection?.cancel()
@@ -224,7 +224,7 @@ public struct HTTPClient: Sendable {
       // A failure on a reused connection is not counted, because the server may just have closed
       // the idle connection.
       let failures = isReused ? failures : failures + 1
-      if failures < servers.count { return sendFirstQueued(failures: failures) }
+      if failures < servers.count { return sendFirstQueuedRequest(failures: failures) }
       var failed = exchange(&state.queue, with: Deque())
       while let queued = failed.popFirst() { queued.completion(outcome) }
     }

@@ -5,7 +5,7 @@ import EtcdAPI
 /// acknowledged change.
 enum AcknowledgedWriteChecker {
   /// `end` is a final read of all keys.
-  static func check(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
+  static func findViolations(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0
     var newest: [Bytes: Int64] = [:]

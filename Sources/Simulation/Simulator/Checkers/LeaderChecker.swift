@@ -13,7 +13,7 @@ struct LeaderChecker: Sendable {
     (formerTermCount, leaders) = (termCount, [:])
   }
 
-  mutating func add(_ change: RoleChange, at member: NodeID) {
+  mutating func recordRoleChange(_ change: RoleChange, at member: NodeID) {
     guard change.role == .leader else { return }
     if let known = leaders.updateValue(member, forKey: change.term), known != member {
       violations.append("\(known) and \(member) lead term \(change.term)")

@@ -160,7 +160,7 @@ struct LinearizabilityChecker {
   ) -> String? {
     let revision = state.revision + 1
     if let known = producers[revision] { return apply(.operation(known), &state) }
-    let candidates = candidates(for: revision, state, used)
+    let candidates = candidateWrites(for: revision, state, used)
     guard !candidates.isEmpty else { return "nobody made revision \(revision)" }
     choices.append(
       ChoicePoint(revision: revision, state: state, used: used, candidates: candidates.reversed()))
@@ -198,7 +198,7 @@ struct LinearizabilityChecker {
     return false
   }
 
-  private func candidates(
+  private func candidateWrites(
     for revision: Int64, _ state: ModelStore, _ used: Set<Int>
   ) -> [CandidateWrite] {
     var list: [CandidateWrite] = []

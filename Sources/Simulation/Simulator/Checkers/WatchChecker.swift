@@ -8,7 +8,9 @@ import EtcdAPI
 enum WatchChecker {
   /// `events` has the events of each revision. `last` is the revision that every watcher had time
   /// to reach.
-  static func check(_ watches: [WatchRecord], events: [Int64: [Event]], last: Int64) -> [String] {
+  static func findViolations(_ watches: [WatchRecord], events: [Int64: [Event]], last: Int64)
+    -> [String]
+  {
     watches.enumerated().flatMap { number, watch in
       watch.runs.enumerated().compactMap { position, run in
         let end = position + 1 < watch.runs.count ? nil : last

@@ -34,7 +34,7 @@ public enum HistorySimulation {
       case 11: host.disk.operationsBeforeCrash = random.randomBelow(12)
       case 12: host.disk.syncsToFail = 1
       case 13:
-        if !allowsGaps { _ = world.request("changes?limit=1", of: world.hosts[0]) }
+        if !allowsGaps { _ = world.requestWithRetries("changes?limit=1", of: world.hosts[0]) }
         world.store.compact(keeping: Int64(random.randomBelow(3)))
       case 14 where allowsGaps || host !== world.hosts[0]:
         world.crash(host)
@@ -42,20 +42,20 @@ public enum HistorySimulation {
           host.disk = SimulatedDisk(random: random.fork())
         }
         if allowsGaps, random.oneIn(3) { world.corruptFile(of: host) }
-      default: for _ in 0...random.randomBelow(8) { world.step(host) }
+      default: for _ in 0...random.randomBelow(8) { world.stepRecorder(host) }
       }
     }
     world.endFaults()
     for (number, host) in world.hosts.enumerated() {
       world.crash(host)
-      if let violation = check(host, in: world, allowsGaps: allowsGaps) {
+      if let violation = findViolation(host, in: world, allowsGaps: allowsGaps) {
         world.report.violations.append("recorder \(number): \(violation)")
       }
     }
     return world.report
   }
 
-  private static func check(
+  private static func findViolation(
     _ host: HistorySimulationWorld.Host, in world: HistorySimulationWorld, allowsGaps: Bool
   ) -> String? {
     var expected: [String: JSONValue] = [:]
@@ -64,7 +64,7 @@ public enum HistorySimulation {
       while let change = changes.first, change.revision <= revision {
         expected[change.name] = changes.removeFirst().spec
       }
-      let response = world.request("objects?resource=services&at=\(revision)", of: host)
+      let response = world.requestWithRetries("objects?resource=services&at=\(revision)", of: host)
       if response["code"] == 410, allowsGaps, revision < world.store.revision {
         world.report.inGaps += 1
         continue
@@ -78,7 +78,7 @@ public enum HistorySimulation {
       world.report.compared += 1
     }
     guard !allowsGaps else { return nil }
-    let listed = world.request("changes?limit=1000", of: host)["items"]?.array ?? []
+    let listed = world.requestWithRetries("changes?limit=1000", of: host)["items"]?.array ?? []
     let authors = listed.reversed().map { [$0["revision"], $0["user"]] }
     let writers = world.changes.map { [JSONValue.number($0.revision), .string($0.user)] }
     return authors == writers

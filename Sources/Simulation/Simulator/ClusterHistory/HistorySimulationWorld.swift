@@ -67,7 +67,7 @@ final class HistorySimulationWorld {
   }
 
   /// Starts the host's recorder if it is not running, and delivers the pending events to it.
-  func step(_ host: Host) {
+  func stepRecorder(_ host: Host) {
     milliseconds += 200
     if host.recorder == nil {
       number += 1
@@ -120,17 +120,17 @@ final class HistorySimulationWorld {
   /// Ends the faults, and gives the recorders time to fill their gaps.
   func endFaults() {
     for host in hosts { (host.disk.operationsBeforeCrash, host.disk.syncsToFail) = (nil, 0) }
-    for _ in 0..<400 { hosts.forEach(step) }
+    for _ in 0..<400 { hosts.forEach(stepRecorder) }
   }
 
   /// Sends a request, retries it while there is no response or the status is 503, and returns the
   /// response body.
-  func request(_ route: String, of host: Host) -> JSONValue {
+  func requestWithRetries(_ route: String, of host: Host) -> JSONValue {
     for _ in 0..<20 {
       var outcome: APIResponse??
       send("\(HistoryRequest.root)/\(route)", to: host) { outcome = $0 }
-      step(host)
-      while outcome == nil { hosts.forEach(step) }
+      stepRecorder(host)
+      while outcome == nil { hosts.forEach(stepRecorder) }
       guard let response = outcome ?? nil, response.status.rawValue != 503 else { continue }
       return (try? JSONValue(parsing: response.body)) ?? .null
     }

@@ -97,7 +97,7 @@ final class InProcessStore {
 
   private func apply(_ kind: KVCommand.Kind, _ body: Bytes) -> Bytes {
     let command = KVCommand(kind: kind, origin: NodeID(1), request: 1, identity: nil, body: body)
-    var outcomes = AppliedOutcomes()
+    var outcomes = CommandResults()
     space.apply(
       CommandBatch(clusterMilliseconds: 0, wallTime: now, commands: [command]),
       respondingTo: NodeID(1), header: ResponseHeader(), into: &outcomes)

@@ -13,7 +13,7 @@ protocol ClusterScenario {
   var milestones: [RequiredEvent] { get }
   /// Returns the differences from the expected end state. Once the user is done and the result is
   /// empty, it must stay empty, with no further reads or writes.
-  func differences(in cluster: SimulatedControlPlane) -> [String]
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String]
 }
 
 /// An event that must occur at some revision of a run.

@@ -19,7 +19,7 @@ struct ObservedRevision {
   /// The cluster state after the changes.
   let view: ClusterView
   /// The Txns that may have created this revision; empty for a lease expiry.
-  let authors: [TxnTracker.Entry]
+  let authors: [TxnTracker.TrackedTxn]
 
   var isWrittenByUser: Bool { !authors.isEmpty && authors.allSatisfy { $0.writer == .user } }
 
@@ -70,5 +70,5 @@ extension ObservedRevision.Change {
 protocol HistoryChecker {
   /// The name used in reports, such as `surge`.
   static var name: String { get }
-  mutating func check(_ moment: ObservedRevision) -> String?
+  mutating func findViolation(_ moment: ObservedRevision) -> String?
 }

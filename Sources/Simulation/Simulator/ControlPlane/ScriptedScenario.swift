@@ -17,7 +17,7 @@ struct ScriptedScenario: ClusterScenario {
   init(random: inout PRNG, plan: ControlPlaneFaultPlan) {
     var kinds: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
     if plan.hasQuotas { kinds.append(.resourceQuota) }
-    reconcilers = ReconcilerTable.controllerManagerReconcilers(of: kinds.sorted())
+    reconcilers = BuiltInReconcilers.controllerManagerReconcilers(of: kinds.sorted())
     checkers = plan.faults.isEmpty ? [PodWriteBudgetChecker()] : []
     script = UserScript(
       random: &random, actionCount: plan.actionCount,
@@ -33,7 +33,7 @@ struct ScriptedScenario: ClusterScenario {
     return actions
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     EndStateDescription.differences(
       expected: EndStateDescription.expectedLines(script, nodes: cluster.plan.nodes),
       found: EndStateDescription.actualLines(
@@ -56,13 +56,13 @@ struct ScriptedScenario: ClusterScenario {
       var action = UserAction("release") { removeFinalizerStep(&$0).map { .write($0) } ?? .done }
       action.isRepeated = true
       return action
-    case .maintainNamedPod(let name): return .recurring { recreateStep(name, in: $0.view) }
+    case .maintainNamedPod(let name): return .recurring { recreatePodStep(name, in: $0.view) }
     case .deleteNamedPod(let name):
       return UserAction("delete \(name)", isOptional: true) { context in
         guard let pod = context.view[namedPodKey(name)], !pod.meta.isBeingDeleted else {
           return .wait
         }
-        return .write(Step([.delete(pod, DeleteOptions())]))
+        return .write(WriteStep([.delete(pod, DeleteOptions())]))
       }
     case .createNamespace(let name): return .create(ObjectKey(.namespace, name: name))
     case .createQuota(let name):
@@ -89,22 +89,22 @@ struct ScriptedScenario: ClusterScenario {
     UserAction("hold \(workload.name)", isOptional: isPod) { context in
       let found = isPod ? context.randomPod(where: workload.selects) : context.view[workload.key]
       guard let old = found, !old.meta.isBeingDeleted else { return .wait }
-      return .write(finalizerStep(old, isHeld: true))
+      return .write(finalizerUpdateStep(old, isHeld: true))
     }
   }
 
-  private static func removeFinalizerStep(_ context: inout UserAction.Context) -> Step? {
+  private static func removeFinalizerStep(_ context: inout UserAction.Context) -> WriteStep? {
     [Kind.deployment, .replicaSet, .pod].flatMap { context.view.objects($0) }
       .first { $0.meta.finalizers.contains(SimulatedUser.finalizer) }
-      .map { finalizerStep($0, isHeld: false) }
+      .map { finalizerUpdateStep($0, isHeld: false) }
   }
 
-  private static func finalizerStep(_ old: StoredObject, isHeld: Bool) -> Step {
+  private static func finalizerUpdateStep(_ old: StoredObject, isHeld: Bool) -> WriteStep {
     var finalizers = old.meta.finalizers.filter { $0 != SimulatedUser.finalizer }
     if isHeld { finalizers.append(SimulatedUser.finalizer) }
     var object = AnyKind.Object(old)
     object.metadata.finalizers = finalizers
-    return Step([.update(from: old, to: object.json)])
+    return WriteStep([.update(from: old, to: object.json)])
   }
 
   // MARK: - Pods with fixed names
@@ -113,16 +113,16 @@ struct ScriptedScenario: ClusterScenario {
     .inDefault(.pod, name)
   }
 
-  private static func recreateStep(_ name: String, in view: ClusterView) -> Step? {
+  private static func recreatePodStep(_ name: String, in view: ClusterView) -> WriteStep? {
     if let old = view[namedPodKey(name)] {
       guard old.pod?.isTerminal == true, !old.meta.isBeingDeleted else { return nil }
-      return Step([.delete(old, DeleteOptions())])
+      return WriteStep([.delete(old, DeleteOptions())])
     }
     guard view[ObjectKey(.namespace, name: "default")] != nil else { return nil }
     var pod = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
     (pod.metadata.name, pod.metadata.namespace) = (name, "default")
     pod.metadata.labels["identity"] = name
     pod.spec = UserWorkload.podSpec(image: "db:v1")
-    return Step([.create(.pod, pod.json)])
+    return WriteStep([.create(.pod, pod.json)])
   }
 }

@@ -12,7 +12,7 @@ final class SimulatedControlPlane {
   enum ScheduledEvent {
     case start(process: Int)
     case tick(process: Int, incarnation: Int)
-    case usage(process: Int, incarnation: Int, WaitingPlanTicket, UsageResponse.Outcome)
+    case usage(process: Int, incarnation: Int, WaitingReconcileID, PodMetricsResponse.Outcome)
     case resume(process: Int)
     case nodeStart(Int)
     case nodeTick(Int)
@@ -202,14 +202,15 @@ final class SimulatedControlPlane {
     self.observer = StoreHistoryObserver()
     defer { self.observer = observer }
     do throws(JSONError) {
-      try observer.process(events, times: world.revisionTimes, txnTracker: &txnTracker) { moment in
+      try observer.applyEvents(events, times: world.revisionTimes, txnTracker: &txnTracker) {
+        moment in
         if let log { log(moment.logLine) }
         if moment.changes.count(where: { $0.kind == .resourceQuota }) > 1 {
           counters.sharedCharges += 1
         }
         milestones.removeAll { moment.changes.contains(where: $0.isReached) }
         for number in checkers.indices {
-          guard let problem = checkers[number].check(moment) else { continue }
+          guard let problem = checkers[number].findViolation(moment) else { continue }
           world.violations.append(
             "\(type(of: checkers[number]).name) at revision \(moment.revision): \(problem)")
         }
@@ -228,7 +229,8 @@ final class SimulatedControlPlane {
 
   /// The differences between the current state and the expected end state.
   var differences: [String] {
-    scenario.differences(in: self) + EndStateDescription.orphanedResources(on: nodes, in: view)
+    scenario.endStateDifferences(in: self)
+      + EndStateDescription.orphanedResources(on: nodes, in: view)
       + milestones.map { "it never happened that \($0.name)" }
   }
 

@@ -157,7 +157,8 @@ final class SimulatedNode {
         }
         if case .call(_, .range) = effect { cluster.counters.reads += 1 }
         client?.perform(effect)
-      case .wake(let instant): cluster.schedule(.nodeTick(number), at: clock.trueTime(of: instant))
+      case .wake(let instant):
+        cluster.schedule(.nodeTick(number), at: clock.simulationTime(of: instant))
       case .log(let logEvent): cluster.logEvent(name, logEvent.text, logEvent.fields)
       case .recordEvent, .stopped: break
       }

@@ -52,7 +52,7 @@ final class SimulatedProcess {
     client = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
       [unowned self, unowned cluster] event in
       guard self.incarnation == incarnation else { return }
-      recordOutcome(event, in: cluster)
+      recordCallResult(event, in: cluster)
       deliver(.store(event), in: cluster)
     }
     component = ControlComponent(configuration)
@@ -114,7 +114,7 @@ final class SimulatedProcess {
   }
 
   func deliverUsage(
-    _ outcome: UsageResponse.Outcome, for ticket: WaitingPlanTicket, incarnation: Int,
+    _ outcome: PodMetricsResponse.Outcome, for ticket: WaitingReconcileID, incarnation: Int,
     in cluster: SimulatedControlPlane
   ) {
     if self.incarnation == incarnation { deliver(.usage(ticket, outcome), in: cluster) }
@@ -135,7 +135,9 @@ final class SimulatedProcess {
   ) {
     let incarnation = incarnation
     for (position, effect) in zip(effects.indices, effects) {
-      if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection, !countWrite(in: cluster) {
+      if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,
+        !countDownToFault(in: cluster)
+      {
         if isPaused { pendingEffects += effects[position...] }
         return
       }
@@ -150,7 +152,7 @@ final class SimulatedProcess {
 
   /// Counts down to a planned kill or pause. Returns false if the write must not be sent, because
   /// the process is now dead or paused.
-  private func countWrite(in cluster: SimulatedControlPlane) -> Bool {
+  private func countDownToFault(in cluster: SimulatedControlPlane) -> Bool {
     guard !isPaused else { return false }
     if let remaining = writesBeforeKill {
       writesBeforeKill = remaining - 1
@@ -189,7 +191,7 @@ final class SimulatedProcess {
         after: .milliseconds(cluster.world.random.randomBelow(1_000)))
     case .wake(let instant):
       cluster.schedule(
-        .tick(process: number, incarnation: incarnation), at: clock.trueTime(of: instant))
+        .tick(process: number, incarnation: incarnation), at: clock.simulationTime(of: instant))
     case .note(let logEvent): cluster.logEvent(identity, logEvent.text, logEvent.fields)
     case .stopped:
       endProcess()
@@ -197,7 +199,7 @@ final class SimulatedProcess {
     }
   }
 
-  private func recordOutcome(_ event: StoreEvent, in cluster: SimulatedControlPlane) {
+  private func recordCallResult(_ event: StoreEvent, in cluster: SimulatedControlPlane) {
     guard case .completed(let id, let result) = event else { return }
     if case .leaseGrant(let grant) = result { leases.append(grant.id) }
     if let entry = pendingTxns.removeValue(forKey: id) {

@@ -25,7 +25,7 @@ final class SimulatedUser {
   private var attempts = 0
   private var actionStartedAt = Instant.start
   /// The registry's last rejection of the current action.
-  private var rejection: Rejection?
+  private var rejection: WriteRejection?
 
   init(actions: [UserAction], random: PRNG) {
     self.random = random
@@ -94,10 +94,10 @@ final class SimulatedUser {
 
   // MARK: - Calls
 
-  private func send(_ step: Step, isAction: Bool, in cluster: SimulatedControlPlane) {
+  private func send(_ step: WriteStep, isAction: Bool, in cluster: SimulatedControlPlane) {
     var context = PlanContext(now: cluster.now, random: random.fork())
     let transaction: ObjectTransaction
-    do throws(Rejection) {
+    do throws(WriteRejection) {
       transaction = try registry.transaction(
         for: step, in: cluster.observer.view, context: &context)
     } catch {

@@ -15,7 +15,7 @@ struct StoreHistoryObserver {
 
   /// Applies the events and calls `onRevision` after each revision, in order. `times` has the time
   /// at which each revision was first applied.
-  mutating func process(
+  mutating func applyEvents(
     _ events: [Event], times: [Instant], txnTracker: inout TxnTracker,
     onRevision: (ObservedRevision) -> Void
   ) throws(JSONError) {

@@ -4,7 +4,7 @@ import EtcdAPI
 /// Records every Txn as it is sent, so that each store revision can be traced to its writer without
 /// asking any component.
 struct TxnTracker {
-  struct Entry {
+  struct TrackedTxn {
     let writer: Writer
     /// The leases granted to the writer so far. Its candidate keys are attached to them.
     let leases: [Int64]
@@ -26,13 +26,13 @@ struct TxnTracker {
     case notApplied
   }
 
-  private(set) var entries: [Entry] = []
+  private(set) var entries: [TrackedTxn] = []
   /// The indices of the entries, by a hash of their writes. The dictionary is never iterated, so
   /// its order does not affect a run.
   private var bySignature: [UInt64: [Int]] = [:]
 
   mutating func add(_ txn: TxnRequest, by writer: Writer, leases: [Int64]) -> Int {
-    entries.append(Entry(writer: writer, leases: leases, txn: txn))
+    entries.append(TrackedTxn(writer: writer, leases: leases, txn: txn))
     bySignature[Self.writeSetHash(of: txn.success), default: []].append(entries.count - 1)
     return entries.count - 1
   }
@@ -54,7 +54,7 @@ struct TxnTracker {
   /// a different revision is excluded.
   mutating func matchingTxns(
     of revision: Int64, _ events: [Event], before: [Bytes: Int64]
-  ) -> [Entry] {
+  ) -> [TrackedTxn] {
     let writes = events.map { event -> (Bytes, Bytes?) in
       (event.kv?.key ?? Bytes(), event.type == .put ? event.kv?.value ?? Bytes() : nil)
     }
@@ -93,7 +93,7 @@ struct TxnTracker {
   }
 }
 
-extension TxnTracker.Entry {
+extension TxnTracker.TrackedTxn {
   /// Returns whether the Txn's compares are consistent with the given mod revisions of keys.
   fileprivate func couldComparesSucceed(_ revisions: [Bytes: Int64]) -> Bool {
     txn.compare.allSatisfy { compare in

@@ -8,7 +8,7 @@ import ReconcilerKit
 /// more".
 struct UserAction {
   let name: String
-  let decide: (inout Context) -> Decision
+  let decide: (inout Context) -> NextStep
   /// Whether the end state is the same without this action. It is abandoned after several attempts
   /// or a lost response.
   var isOptional = false
@@ -17,7 +17,7 @@ struct UserAction {
   /// An action that runs at the start of every iteration once this one is done.
   var recurringAction: RecurringAction?
 
-  typealias RecurringAction = (inout Context) -> Step?
+  typealias RecurringAction = (inout Context) -> WriteStep?
 
   struct Context {
     let cluster: SimulatedControlPlane
@@ -30,13 +30,13 @@ struct UserAction {
     var view: ClusterView { cluster.view }
   }
 
-  enum Decision {
+  enum NextStep {
     case done
     case wait
-    case write(Step)
+    case write(WriteStep)
   }
 
-  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Context) -> Decision) {
+  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Context) -> NextStep) {
     self.name = name
     self.isOptional = isOptional
     self.decide = decide
@@ -55,7 +55,7 @@ extension UserAction {
       let namespace = context.view[ObjectKey(.namespace, name: key.namespace)]
       guard !key.kind.isNamespaced || namespace?.meta.isBeingDeleted == false else { return .wait }
       if let old = context.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
-      return .write(Step([.create(key.kind, object.json)]))
+      return .write(WriteStep([.create(key.kind, object.json)]))
     }
   }
 
@@ -67,14 +67,14 @@ extension UserAction {
       guard let old = context.view[key] else { return .wait }
       var object = View(old)
       change(&object)
-      return .write(Step([.update(from: old, to: object.json)]))
+      return .write(WriteStep([.update(from: old, to: object.json)]))
     }
   }
 
   static func delete(_ key: ObjectKey, _ options: DeleteOptions = DeleteOptions()) -> UserAction {
     UserAction("delete \(key.kind.name) \(key.name)") { context in
       guard let old = context.view[key], !old.meta.isBeingDeleted else { return .done }
-      return .write(Step([.delete(old, options)]))
+      return .write(WriteStep([.delete(old, options)]))
     }
   }
 
@@ -84,7 +84,7 @@ extension UserAction {
   ) -> UserAction {
     UserAction("delete a pod", isOptional: true) { context in
       guard let pod = context.randomPod(where: matches) else { return .wait }
-      return .write(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: graceSeconds))]))
+      return .write(WriteStep([.delete(pod, DeleteOptions(gracePeriodSeconds: graceSeconds))]))
     }
   }
 

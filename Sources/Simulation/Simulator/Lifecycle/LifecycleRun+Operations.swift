@@ -108,7 +108,7 @@ extension LifecycleRun {
     for server in servers { destroyHost(server) }
     let (nodes, host) = (expected, addHost())
     let address = cluster.hosts[host].address
-    abandonStores(for: backup)
+    discardStoresForRestore(for: backup)
     expected.append(host)
     // The manual says to repeat the removals that happened after the backup.
     let removed = backup.store.records.list.hosts.filter { record in
@@ -126,13 +126,13 @@ extension LifecycleRun {
   private mutating func startRestoreInPlace(on host: Int) {
     guard let backup = cluster.backup else { return }
     let others = expectedHosts(with: .store).filter { $0 != host }
-    abandonStores(for: backup)
+    discardStoresForRestore(for: backup)
     tasks =
       others.map { .down($0) } + [.restore(host)]
       + others.map { .reconnect($0, to: cluster.hosts[host].address) }
   }
 
-  private mutating func abandonStores(for backup: ModelBackup) {
+  private mutating func discardStoresForRestore(for backup: ModelBackup) {
     (firstCurrentStore, acknowledged) = (cluster.stores.count, backup.store.userValue)
     // A restore takes time.
     cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)

@@ -61,7 +61,7 @@ struct LifecycleRun {
   /// Performs the actor's effects until one changes the cluster, and returns that effect. Returns
   /// nil if the actor finishes or fails first.
   mutating func runUntilNextChange(_ actor: Actor) -> ModelEffect? {
-    var queue = queues.removeValue(forKey: actor) ?? firstEffects(of: actor)
+    var queue = queues.removeValue(forKey: actor) ?? initialEffects(of: actor)
     while let effect = queue.popLast() {
       let changes = cluster.changes
       do {
@@ -85,7 +85,7 @@ struct LifecycleRun {
     return nil
   }
 
-  private func firstEffects(of actor: Actor) -> [ModelEffect] {
+  private func initialEffects(of actor: Actor) -> [ModelEffect] {
     switch actor {
     case .command(let host):
       // The operator does not repeat a restore that has finished.

@@ -30,7 +30,8 @@ struct NodeModelStore {
       pendingEvents.append(.completed(id, response))
     case .watch(let id, let request):
       watches.append((id, request))
-      deliver(history.filter { $0.kv?.modRevision ?? 0 >= request.startRevision }, id, request)
+      queueMatchingEvents(
+        history.filter { $0.kv?.modRevision ?? 0 >= request.startRevision }, id, request)
     case .cancelWatch(let id): watches.removeAll { $0.id == id }
     case .requestProgress(let id):
       pendingEvents.append(.delivered(id, .events(revision: model.revision, [])))
@@ -56,12 +57,13 @@ struct NodeModelStore {
   private mutating func apply(_ request: SimulatedRequest) -> SimulatedResponse? {
     let (response, events) = model.apply(request)
     history += events
-    for (id, request) in watches { deliver(events, id, request) }
+    for (id, request) in watches { queueMatchingEvents(events, id, request) }
     return response
   }
 
-  private mutating func deliver(_ events: [Event], _ id: StoreWatchID, _ watch: WatchCreateRequest)
-  {
+  private mutating func queueMatchingEvents(
+    _ events: [Event], _ id: StoreWatchID, _ watch: WatchCreateRequest
+  ) {
     let own = events.filter {
       ModelStore.isKey($0.kv?.key ?? Bytes(), within: watch.key, watch.rangeEnd)
     }

@@ -18,7 +18,7 @@ struct PodLifecycleChecker {
   }
 
   /// Checks the invariants that must hold after every event.
-  func check(_ node: HollowNode, editCounts: PodScript.EditCounts) -> String? {
+  func findViolation(_ node: HollowNode, editCounts: PodScript.EditCounts) -> String? {
     if let duplicate = node.runtime.duplicateStarts.first {
       return "attempt \(duplicate.attempt) of \(duplicate.container) began twice"
     }

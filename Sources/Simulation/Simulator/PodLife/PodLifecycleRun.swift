@@ -83,17 +83,17 @@ struct PodLifecycleRun {
     if let lifetime = script.lifetime {
       advanceTime(lifetime)
     } else {
-      waitUntilValid {
+      advanceUntilNoViolation {
         $0.checker.convergenceViolation($0.node, status: $0.status, from: $0.editCounts)
       }
     }
     if let disruption { disrupt(disruption) }
     if !script.isDeletedByForce {
       store[desired] = script.desiredPodJSON(editCounts, isDeleted: true)
-      waitUntilValid { $0.checker.checkTerminated($0.node, status: $0.status) }
+      advanceUntilNoViolation { $0.checker.checkTerminated($0.node, status: $0.status) }
     }
     store[desired] = nil
-    waitUntilValid {
+    advanceUntilNoViolation {
       $0.checker.checkCleanedUp($0.node, status: $0.status, watches: $0.store.watchCount)
     }
     return violation
@@ -102,10 +102,10 @@ struct PodLifecycleRun {
   private mutating func disrupt(_ disruption: NodeDisruption) {
     isDisrupted = true
     if confirmsDrain {
-      waitUntilValid { $0.checker.checkDisruptionAnnounced(status: $0.status) }
+      advanceUntilNoViolation { $0.checker.checkDisruptionAnnounced(status: $0.status) }
       store[keys.desiredPodKey(PodScript.uid)] = script.desiredPodJSON(editCounts, isDrained: true)
     }
-    waitUntilValid {
+    advanceUntilNoViolation {
       $0.checker.checkDisruptionReason($0.node, status: $0.status, after: disruption)
     }
     isDisrupted = false
@@ -121,7 +121,7 @@ struct PodLifecycleRun {
   }
 
   /// Advances time until the check returns nil.
-  private mutating func waitUntilValid(_ validate: (Self) -> String?) {
+  private mutating func advanceUntilNoViolation(_ validate: (Self) -> String?) {
     var pause = Duration.milliseconds(100)
     while violation == nil {
       if isDisrupted, let disruption { deliver(disruption.event) }
@@ -160,7 +160,7 @@ struct PodLifecycleRun {
     }
     let orderViolation =
       isDisrupted ? checker.checkDisruptionOrder(node, status: status, editCounts: editCounts) : nil
-    violation = (orderViolation ?? checker.check(node, editCounts: editCounts)).map {
+    violation = (orderViolation ?? checker.findViolation(node, editCounts: editCounts)).map {
       "at \(now.milliseconds) ms: \($0)"
     }
     guard !node.isAgentRunning, startAt == nil else { return }

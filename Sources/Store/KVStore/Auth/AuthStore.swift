@@ -99,7 +99,8 @@ struct AuthStore {
     guard let granted = users[name]?.roles else { throw .userNotFound }
     guard role == Self.root || roles[role] != nil else { throw .roleNotFound }
     if granted.contains(role) { return }
-    users[name]?.roles.insert(role, at: binarySearchBoundary(granted.count) { granted[$0] < role })
+    users[name]?.roles.insert(
+      role, at: firstIndexByBinarySearch(granted.count) { granted[$0] < role })
     revision += 1
   }
 
@@ -139,8 +140,8 @@ struct AuthStore {
     let name = Bytes(request.name)
     guard var granted = roles.removeValue(forKey: name) else { throw .roleNotFound }
     (permission.key, permission.rangeEnd) = (permission.key.detached, permission.rangeEnd.detached)
-    let first = binarySearchBoundary(granted.count) { granted[$0].key < permission.key }
-    let end = binarySearchBoundary(granted.count) { granted[$0].key <= permission.key }
+    let first = firstIndexByBinarySearch(granted.count) { granted[$0].key < permission.key }
+    let end = firstIndexByBinarySearch(granted.count) { granted[$0].key <= permission.key }
     if let same = granted[first..<end].firstIndex(where: { $0.rangeEnd == permission.rangeEnd }) {
       granted[same] = permission
     } else {

@@ -68,7 +68,9 @@ extension KeySpace {
     _ access: KeyAccessMode, _ range: KeyRange, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.covers(range, access) { return }
-    if access == .read && range.isSingle && !existingGrantKeys(range.start, permissions).isEmpty {
+    if access == .read && range.isSingle
+      && !existingAccessGrantKeys(range.start, permissions).isEmpty
+    {
       return
     }
     throw .permissionDenied
@@ -76,8 +78,8 @@ extension KeySpace {
 
   /// Returns the existing keys that grant the client read access to `key`; see `grants` in
   /// `CertificateRoles`.
-  func existingGrantKeys(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
-    permissions.grantKeys(for: key).filter { liveOrdinal(of: $0) != nil }
+  func existingAccessGrantKeys(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
+    permissions.grantKeys(for: key).filter { currentRecordOrdinal(of: $0) != nil }
   }
 
   func checkPermission(_ request: RangeRequest, _ permissions: Permissions) throws(KVError) {

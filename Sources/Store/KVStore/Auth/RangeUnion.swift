@@ -30,7 +30,7 @@ struct RangeUnion {
   }
 
   func covers(_ start: Bytes, _ end: Bytes?) -> Bool {
-    let position = binarySearchBoundary(ranges.count) { ranges[$0].start <= start } - 1
+    let position = firstIndexByBinarySearch(ranges.count) { ranges[$0].start <= start } - 1
     guard position >= 0 else { return false }
     guard let rangeEnd = ranges[position].end else { return true }
     guard let end else { return false }

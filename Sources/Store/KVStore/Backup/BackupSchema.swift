@@ -70,13 +70,13 @@ enum BackupSchema {
     record.isTombstone ? record.body.lowerBound..<record.keyRange.upperBound : record.body
   }
 
-  static func entry(of record: LogRecord) -> BoltEntry {
+  static func boltEntry(of record: LogRecord) -> BoltEntry {
     defer { record.verifyBody() }
     return BoltEntry(
       key: revisionKey(of: record), value: record.memory.bytes(valueRange(of: record)))
   }
 
-  static func entry(of lease: KeySpaceManifest.LeaseRecord) -> BoltEntry {
+  static func boltEntry(of lease: KeySpaceManifest.LeaseRecord) -> BoltEntry {
     var (key, value) = (ByteBuffer(), ByteBuffer())
     key.write(bigEndian: lease.id)
     value.write(varint: UInt64(bitPattern: lease.id), field: 1)

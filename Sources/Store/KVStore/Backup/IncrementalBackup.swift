@@ -52,7 +52,7 @@ public struct IncrementalBackup {
       BoltEntry(key: BackupSchema.roles, value: roles.take()),
       BoltEntry(key: BackupSchema.time, value: time.take()),
     ]
-    let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
+    let leases = space.lessor.records.map(BackupSchema.boltEntry).sorted { $0.key < $1.key }
     let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
     let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
     // etcd derives the store's revision from the last key. To record a later revision, add a key
@@ -81,7 +81,7 @@ public struct IncrementalBackup {
 
   /// Processes about `bytesMax` bytes of the state and returns the next bytes of the file. The
   /// first pass returns none.
-  public mutating func next(bytesMax: Int) -> Bytes {
+  public mutating func nextChunk(bytesMax: Int) -> Bytes {
     precondition(!isFinished, "a backup ends once")
     var buffer = ByteBuffer()
     var budget = bytesMax
@@ -121,7 +121,7 @@ public struct IncrementalBackup {
     case .writers where cursor.segment < segments.count:
       budget -= segments[cursor.segment].bytes
       cursor.segment += 1
-      return writersEntry(inSegment: cursor.segment - 1)
+      return revisionAuthorsEntry(inSegment: cursor.segment - 1)
     case .entries, .records, .writers:
       cursor = Cursor(part: cursor.part + 1)
       return nil
@@ -138,10 +138,10 @@ public struct IncrementalBackup {
     let record = segments[segment].record(slot)
     let isRetained = record.isRetained(
       superseded: segments[segment].superseded[slot], at: compacted)
-    return isRetained ? BackupSchema.entry(of: record) : nil
+    return isRetained ? BackupSchema.boltEntry(of: record) : nil
   }
 
-  private func writersEntry(inSegment position: Int) -> BoltEntry {
+  private func revisionAuthorsEntry(inSegment position: Int) -> BoltEntry {
     var (key, value) = (ByteBuffer(), ByteBuffer())
     key.write(BackupSchema.writersPrefix)
     key.write(bigEndian: UInt64(position))

@@ -139,7 +139,7 @@ extension KeySpace {
     guard id != 0, seconds >= 0, !lessor.contains(id) else {
       throw BackupError.damaged(bucket: BackupSchema.leases.text)
     }
-    lessor.grant(id, seconds: seconds, expiry: expiry(after: seconds))
+    lessor.grant(id, seconds: seconds, expiry: leaseExpiryTime(after: seconds))
   }
 
   private mutating func restoreKeyValue(

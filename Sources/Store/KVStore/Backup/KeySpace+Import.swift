@@ -32,7 +32,8 @@ extension KeySpace {
       compacted = request.copiedRevision
     }
     for lease in request.leases where lease.id != 0 {
-      lessor.grantOrReplace(lease.id, seconds: lease.grantedTTL, expiry: expiry(after: lease.ttl))
+      lessor.grantOrReplace(
+        lease.id, seconds: lease.grantedTTL, expiry: leaseExpiryTime(after: lease.ttl))
     }
     if request.isLast { expireUnlistedImportedLeases() }
     writer.writeHeader(revision)

@@ -40,7 +40,7 @@ public struct BoltReader {
       return BoltCursor(pages, root: nil)
     }
     guard value.count >= BoltPage.bucketBytes else { throw .damaged(page: 0) }
-    let root = value.number(at: 0, width: 8)
+    let root = value.littleEndianInteger(at: 0, width: 8)
     if root != 0 { return BoltCursor(pages, root: try pages.readNode(root)) }
     return BoltCursor(pages, root: try BoltNode(value.dropFirst(BoltPage.bucketBytes), page: 0))
   }
@@ -56,13 +56,13 @@ public struct BoltReader {
     init?(_ page: Bytes, at offset: Int) {
       guard page.count == Self.bytes else { return nil }
       let meta = page.dropFirst(BoltPage.headerBytes)
-      pageBytes = Int(meta.number(at: 8, width: 4))
-      root = meta.number(at: 16, width: 8)
-      transaction = meta.number(at: 48, width: 8)
+      pageBytes = Int(meta.littleEndianInteger(at: 8, width: 4))
+      root = meta.littleEndianInteger(at: 16, width: 8)
+      transaction = meta.littleEndianInteger(at: 48, width: 8)
       let checksum = BoltPage.checksum(meta.prefix(BoltPage.metaBytes))
-      guard meta.number(at: 0, width: 4) == BoltPage.magic,
-        meta.number(at: 4, width: 4) == BoltPage.version,
-        meta.number(at: BoltPage.metaBytes, width: 8) == checksum,
+      guard meta.littleEndianInteger(at: 0, width: 4) == BoltPage.magic,
+        meta.littleEndianInteger(at: 4, width: 4) == BoltPage.version,
+        meta.littleEndianInteger(at: BoltPage.metaBytes, width: 8) == checksum,
         BoltReader.pageSizes.contains(pageBytes), offset == 0 || offset == pageBytes
       else { return nil }
     }
@@ -111,8 +111,8 @@ private struct BoltPageReader {
     guard page < count else { throw .truncated(page: page) }
     var content = source(page * UInt64(bytes), bytes)
     guard content.count == bytes else { throw .truncated(page: page) }
-    guard content.number(at: 0, width: 8) == page else { throw .damaged(page: page) }
-    let span = content.number(at: 12, width: 4) + 1
+    guard content.littleEndianInteger(at: 0, width: 8) == page else { throw .damaged(page: page) }
+    let span = content.littleEndianInteger(at: 12, width: 4) + 1
     guard span <= count - page else { throw .truncated(page: page) }
     if span > 1 { content = source(page * UInt64(bytes), Int(span) * bytes) }
     return try BoltNode(content, page: page)
@@ -130,23 +130,23 @@ private struct BoltNode {
     guard bytes.count >= BoltPage.headerBytes else { throw .damaged(page: page) }
     self.page = page
     self.bytes = bytes
-    let kind = BoltPage.Kind(rawValue: UInt16(bytes.number(at: 8, width: 2)))
+    let kind = BoltPage.Kind(rawValue: UInt16(bytes.littleEndianInteger(at: 8, width: 2)))
     isLeaf = kind == .leaf
-    count = Int(bytes.number(at: 10, width: 2))
+    count = Int(bytes.littleEndianInteger(at: 10, width: 2))
     guard isLeaf || kind == .branch, Self.offset(of: count) <= bytes.count else {
       throw .damaged(page: page)
     }
   }
 
   func childPageID(_ element: Int) -> UInt64 {
-    bytes.number(at: Self.offset(of: element) + 8, width: 8)
+    bytes.littleEndianInteger(at: Self.offset(of: element) + 8, width: 8)
   }
 
   func entry(_ element: Int) throws(BoltError) -> BoltEntry {
     let offset = Self.offset(of: element)
-    let key = offset + Int(bytes.number(at: offset + 4, width: 4))
-    let value = key + Int(bytes.number(at: offset + 8, width: 4))
-    let end = value + Int(bytes.number(at: offset + 12, width: 4))
+    let key = offset + Int(bytes.littleEndianInteger(at: offset + 4, width: 4))
+    let value = key + Int(bytes.littleEndianInteger(at: offset + 8, width: 4))
+    let end = value + Int(bytes.littleEndianInteger(at: offset + 12, width: 4))
     guard end <= bytes.count else { throw .damaged(page: page) }
     return BoltEntry(key: bytes[key..<value], value: bytes[value..<end])
   }
@@ -158,7 +158,7 @@ private struct BoltNode {
 
 extension Bytes {
   /// Reads a little-endian number of `width` bytes, which must be in bounds.
-  fileprivate func number(at offset: Int, width: Int) -> UInt64 {
+  fileprivate func littleEndianInteger(at offset: Int, width: Int) -> UInt64 {
     (0..<width).reduce(0) { $0 | UInt64(self[offset + $1]) << UInt64(8 * $1) }
   }
 }

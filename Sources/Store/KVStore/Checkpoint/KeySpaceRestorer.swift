@@ -65,19 +65,19 @@ public struct KeySpaceRestorer: ~Copyable {
 
   /// Adds a copy of the segment that `next` names.
   public mutating func addSegment(_ bytes: Bytes) throws(KVFormatError) {
-    try addSegment(bytes.isEmpty ? nil : SegmentMemory(copying: bytes))
+    try addSegment(bytes.isEmpty ? nil : AppendOnlyBuffer(copying: bytes))
   }
 
   /// Adds the segment that `next` names, which stays in its file and takes no memory.
   public mutating func addSegment(mapped file: any MappedFile) throws(KVFormatError) {
-    try addSegment(SegmentMemory(file))
+    try addSegment(AppendOnlyBuffer(file))
   }
 
-  private mutating func addSegment(_ memory: SegmentMemory?) throws(KVFormatError) {
+  private mutating func addSegment(_ memory: AppendOnlyBuffer?) throws(KVFormatError) {
     guard let id = next else { preconditionFailure("all segments were added") }
     guard let memory, UInt64(memory.count) == id.length else { throw .wrongSegment(id) }
     var checksum = CRC32C()
-    memory.update(&checksum, with: 0..<memory.count)
+    memory.updateChecksum(&checksum, with: 0..<memory.count)
     guard checksum.value == id.checksum else { throw .wrongSegment(id) }
     let segment = try readSegment(memory, holes: manifest.holes[added], isSealed: true)
     let first = LogRecord(memory: memory, offset: LogSegment.headerBytes)
@@ -88,9 +88,10 @@ public struct KeySpaceRestorer: ~Copyable {
   }
 
   /// Returns the restored key space. All segments must have been added.
-  public consuming func finish() throws(KVFormatError) -> KeySpace {
+  public consuming func buildKeySpace() throws(KVFormatError) -> KeySpace {
     precondition(next == nil, "a segment is missing")
-    let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))
+    let memory = AppendOnlyBuffer(
+      capacity: max(space.configuration.segmentBytes, manifest.tail.count))
     memory.append(manifest.tail)
     let tail = try readSegment(memory, holes: [], isSealed: false)
     guard lastOrdinal < manifest.nextOrdinal else { throw .outOfRange(lastOrdinal, offset: 0) }
@@ -109,7 +110,7 @@ public struct KeySpaceRestorer: ~Copyable {
 
   /// Validates every record of a segment before it is used.
   private mutating func readSegment(
-    _ memory: SegmentMemory, holes: [UInt32], isSealed: Bool
+    _ memory: AppendOnlyBuffer, holes: [UInt32], isSealed: Bool
   ) throws(KVFormatError) -> LogSegment {
     var preface = KVFormatReader(memory.bytes(0..<min(memory.count, LogSegment.headerBytes)))
     guard try preface.readInteger(UInt32.self) == LogSegment.magic else { throw .wrongMagic }
@@ -131,7 +132,7 @@ public struct KeySpaceRestorer: ~Copyable {
         holes.removeFirst()
         segment.registerHole(at: offset)
       } else {
-        segment.registerRecord(at: offset, superseded: 0)
+        segment.registerAppendedRecord(at: offset, superseded: 0)
       }
       offset = record.range.upperBound
     }

@@ -3,7 +3,7 @@ public import EtcdAPI
 
 extension KeySpace {
   /// Returns the expiry, in cluster time, of a lease that is granted or renewed now.
-  func expiry(after seconds: Int64) -> UInt64 {
+  func leaseExpiryTime(after seconds: Int64) -> UInt64 {
     let (milliseconds, overflow) = UInt64(max(0, seconds)).multipliedReportingOverflow(by: 1000)
     let (expiry, sumOverflow) = clusterMilliseconds.addingReportingOverflow(milliseconds)
     return overflow || sumOverflow ? .max : expiry
@@ -20,7 +20,7 @@ extension KeySpace {
     // 0 is not a valid lease ID. The proposer must have assigned one.
     guard request.id != 0 else { throw .leaseNotFound }
     if lessor.contains(request.id) { throw .leaseExists }
-    lessor.grant(request.id, seconds: request.ttl, expiry: expiry(after: request.ttl))
+    lessor.grant(request.id, seconds: request.ttl, expiry: leaseExpiryTime(after: request.ttl))
     counters.leasesGranted += 1
     writer.writeHeader(revision)
     writer.write(request.id, field: 2)
@@ -48,7 +48,7 @@ extension KeySpace {
     let lease = lessor[request.id]
     if let lease {
       if let permissions { try checkAccessToKeys(of: lease, .write, permissions) }
-      lessor.renew(request.id, expiry: expiry(after: lease.grantedSeconds))
+      lessor.renew(request.id, expiry: leaseExpiryTime(after: lease.grantedSeconds))
       counters.leasesRenewed += 1
       if configuration.plantedBug.is(.renewalIgnored) {
         lessor.renew(lease.id, expiry: lease.expiry)
@@ -74,7 +74,7 @@ extension KeySpace {
   private mutating func revoke(_ lease: Lease, _ context: WriteContext) {
     var write = context
     for key in lease.sortedKeys where damagedSegment == nil {
-      guard let ordinal = liveOrdinal(of: key), let record = log.record(ordinal)
+      guard let ordinal = currentRecordOrdinal(of: key), let record = log.record(ordinal)
       else { preconditionFailure("a lease holds a key that is not there") }
       deleteKey(record, &write)
     }

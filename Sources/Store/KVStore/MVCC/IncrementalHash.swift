@@ -33,7 +33,7 @@ public struct IncrementalHash {
   public var value: UInt32 { checksum.value }
 
   /// Hashes complete segments until at least `bytesMax` bytes were processed.
-  public mutating func advance(bytesMax: Int) {
+  public mutating func hashNextSegments(bytesMax: Int) {
     var budget = bytesMax
     while budget > 0, !isFinished {
       hash(segments[segment])
@@ -51,7 +51,7 @@ public struct IncrementalHash {
       let isCurrent = !record.isTombstone && (superseded == 0 || superseded > current)
       guard record.main > compacted || isCurrent else { continue }
       checksum.update(BackupSchema.revisionKey(of: record))
-      record.memory.update(&checksum, with: BackupSchema.valueRange(of: record))
+      record.memory.updateChecksum(&checksum, with: BackupSchema.valueRange(of: record))
       record.verifyBody()
     }
   }
@@ -116,7 +116,7 @@ extension KeySpace {
   public func hash(at revision: Int64) throws(KVError) -> (hash: UInt32, revision: Int64) {
     let through = try resolveHashRevision(revision)
     var hasher = IncrementalHash(self, through: through, nonKeyState: nil)
-    hasher.advance(bytesMax: .max)
+    hasher.hashNextSegments(bytesMax: .max)
     return (hasher.checksum.value, through)
   }
 

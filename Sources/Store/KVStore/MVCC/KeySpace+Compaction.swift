@@ -67,7 +67,7 @@ extension KeySpace {
 
   public var hasPendingCompaction: Bool { compaction != nil }
 
-  /// Whether `advanceCompaction` can make progress now. It waits until `deliverWatchEvents` has
+  /// Whether `continueCompaction` can make progress now. It waits until `deliverWatchEvents` has
   /// sent the affected events to synced watches, and until range reads at older revisions have
   /// finished.
   public var isCompacting: Bool {
@@ -81,7 +81,7 @@ extension KeySpace {
   ///
   /// With `leavesHoles`, a segment is rewritten only once a quarter of it is stale. Its checkpoints
   /// then require a binary that supports log format 3.
-  public mutating func advanceCompaction(bytesMax: Int, leavesHoles: Bool = false) {
+  public mutating func continueCompaction(bytesMax: Int, leavesHoles: Bool = false) {
     var budget = bytesMax
     guard isCompacting, var progress = compaction else { return }
     compaction = nil
@@ -104,7 +104,7 @@ extension KeySpace {
 
   /// Selects the next segment that may have records to remove. Returns false if there is none.
   private func startCompactingNextSegment(_ progress: inout CompactionProgress) -> Bool {
-    let start = binarySearchBoundary(log.tail) { log.segments[$0].firstOrdinal < progress.next }
+    let start = firstIndexByBinarySearch(log.tail) { log.segments[$0].firstOrdinal < progress.next }
     for position in start..<log.tail {
       let segment = log.segments[position]
       let hasStale = segment.supersededBytes > 0 || segment.tombstoneCount > 0

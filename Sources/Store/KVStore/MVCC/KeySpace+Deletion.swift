@@ -18,7 +18,7 @@ struct RangeDeletion {
 
 extension KeySpace {
   /// Deletes at most `keysMax` more keys. When none remains, writes the response and returns true.
-  mutating func advanceDeletion(
+  mutating func continueDeletion(
     _ deletion: inout RangeDeletion, keysMax: Int, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) -> Bool {
@@ -42,7 +42,7 @@ extension KeySpace {
   private func nextIndexValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
-    if range.isSingle { return liveOrdinal(of: start).map { [$0] } ?? [] }
+    if range.isSingle { return currentRecordOrdinal(of: start).map { [$0] } ?? [] }
     var values: [UInt64] = []
     var cursor = tree.cursor(from: start, to: range.end)
     if tree.readValues(&cursor, limit: keysMax, countedOnly: true, into: &values) {

@@ -14,7 +14,7 @@ extension KeySpace {
   /// command.
   public mutating func prefetch(batch bytes: Bytes) {
     for offset in stride(from: 0, to: min(bytes.count, 256 << 10), by: 64) {
-      prefetcher.keepRead(Int64(bytes[offset]))
+      prefetcher.preventReadElimination(Int64(bytes[offset]))
     }
   }
 
@@ -27,7 +27,7 @@ extension KeySpace {
       var reader = ByteReader(commands[index].body)
       do {
         // Encoders write the key first, as field 1.
-        if try reader.readUInt8() == 0x0A { keys.append(try reader.readPrefixed()) }
+        if try reader.readUInt8() == 0x0A { keys.append(try reader.readLengthPrefixed()) }
       } catch {
         // Skip a malformed command. It is rejected later, when it is applied.
       }

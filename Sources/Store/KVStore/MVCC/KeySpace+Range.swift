@@ -73,7 +73,7 @@ extension KeySpace {
   }
 
   /// Returns the ordinal of a key's newest record, or nil if the key does not exist or is deleted.
-  func liveOrdinal(of key: Bytes) -> UInt64? {
+  func currentRecordOrdinal(of key: Bytes) -> UInt64? {
     tree.find(key).flatMap { $0 & KeyTree.uncounted == 0 ? $0 : nil }
   }
 
@@ -103,7 +103,7 @@ extension KeySpace {
   private func keyCountDifference(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int
   {
     var change = 0
-    guard var location = log.locate(atOrAfter: since) else { return 0 }
+    guard var location = log.recordLocation(atOrAfter: since) else { return 0 }
     while location.segment < log.segments.count {
       let segment = log.segments[location.segment]
       while location.slot < segment.count {
@@ -116,7 +116,7 @@ extension KeySpace {
         // state at `revision`.
         if let previous, previous.main > revision { continue }
         if let previous, !previous.isTombstone { change += 1 }
-        if liveOrdinal(of: key) != nil { change -= 1 }
+        if currentRecordOrdinal(of: key) != nil { change -= 1 }
       }
       location = (location.segment + 1, 0)
     }

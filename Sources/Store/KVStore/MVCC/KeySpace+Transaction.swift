@@ -68,7 +68,7 @@ extension KeySpace {
       case .deleteRange(let request):
         let body = writer.startMessage(field: 3)
         var deletion = RangeDeletion(request, in: write)
-        _ = advanceDeletion(&deletion, keysMax: .max, &writer, .nested)
+        _ = continueDeletion(&deletion, keysMax: .max, &writer, .nested)
         write = deletion.write
         writer.endMessage(body)
       case .txn:

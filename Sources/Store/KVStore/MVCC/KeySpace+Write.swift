@@ -42,7 +42,7 @@ extension KeySpace {
 
   /// Throws if a put needs a key or a lease that does not exist.
   func checkCanApply(_ request: PutRequest) throws(KVError) {
-    if request.ignoreValue || request.ignoreLease, liveOrdinal(of: request.key) == nil {
+    if request.ignoreValue || request.ignoreLease, currentRecordOrdinal(of: request.key) == nil {
       throw .keyNotFound
     }
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }

@@ -59,8 +59,9 @@ extension LogRecord {
     guard end <= memory.count else { return nil }
     let headEnd = min(end, offset + Self.headerBytes + keyLength + Self.leadingFieldBytes)
     var checksum = CRC32C()
-    memory.update(&checksum, with: offset..<headEnd)
-    memory.update(&checksum, with: max(headEnd, end - userLength - Self.trailingFieldBytes)..<end)
+    memory.updateChecksum(&checksum, with: offset..<headEnd)
+    memory.updateChecksum(
+      &checksum, with: max(headEnd, end - userLength - Self.trailingFieldBytes)..<end)
     return checksum.value
   }
 
@@ -68,7 +69,7 @@ extension LogRecord {
     let body = self.body
     guard body.upperBound <= memory.count else { return nil }
     var checksum = CRC32C()
-    memory.update(&checksum, with: body)
+    memory.updateChecksum(&checksum, with: body)
     return checksum.value
   }
 

@@ -12,7 +12,7 @@ struct LogRecord {
   static let tombstoneBit: UInt32 = 1 << 31
   static let keyBytesMax = 1 << 24
 
-  let memory: SegmentMemory
+  let memory: AppendOnlyBuffer
   let offset: Int
   /// Set if `memory` is a mapped file; `checksums` is valid only then.
   var source: MappedSegmentSource?
@@ -182,7 +182,7 @@ struct LogChange {
     number == 0 ? 0 : 1 + varintLength(UInt64(bitPattern: number))
   }
 
-  func appendBody(to memory: SegmentMemory) {
+  func appendBody(to memory: AppendOnlyBuffer) {
     memory.append(0x0A)
     memory.append(varint: UInt64(key.count))
     memory.append(key)
@@ -198,7 +198,8 @@ struct LogChange {
     Self.appendVarintField(put.lease, 0x30, to: memory)
   }
 
-  private static func appendVarintField(_ number: Int64, _ tag: UInt8, to memory: SegmentMemory) {
+  private static func appendVarintField(_ number: Int64, _ tag: UInt8, to memory: AppendOnlyBuffer)
+  {
     guard number != 0 else { return }
     memory.append(tag)
     memory.append(varint: UInt64(bitPattern: number))

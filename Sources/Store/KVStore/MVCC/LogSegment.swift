@@ -43,7 +43,7 @@ struct LogSegment {
   static let version: UInt8 = 1
   static let headerBytes = 8
 
-  private(set) var memory: SegmentMemory
+  private(set) var memory: AppendOnlyBuffer
   /// The offset of each record, in order.
   private(set) var offsets: [UInt32] = []
   /// The records' ordinals if they are not consecutive, as after a compaction. Otherwise empty.
@@ -66,7 +66,7 @@ struct LogSegment {
   private(set) var recordChecksums: [LogRecord.Checksums] = []
 
   init(capacity: Int) {
-    memory = SegmentMemory(capacity: capacity)
+    memory = AppendOnlyBuffer(capacity: capacity)
     memory.append(littleEndian: LogSegment.magic)
     memory.append(LogSegment.version)
     for _ in 0..<3 { memory.append(0) }
@@ -74,7 +74,7 @@ struct LogSegment {
 
   /// Wraps the bytes of an existing segment. The caller must then register each record. A sealed
   /// segment already has its ID and needs no new checksum.
-  init(_ memory: SegmentMemory, isSealed: Bool) {
+  init(_ memory: AppendOnlyBuffer, isSealed: Bool) {
     self.memory = memory
     if isSealed { checksummed = memory.count }
   }
@@ -109,12 +109,12 @@ struct LogSegment {
     if ordinals.isEmpty {
       return ordinal <= firstOrdinal ? 0 : min(count, Int(clamping: ordinal - firstOrdinal))
     }
-    return binarySearchBoundary(count) { ordinals[$0] < ordinal }
+    return firstIndexByBinarySearch(count) { ordinals[$0] < ordinal }
   }
 
   /// Returns the first slot with at least this main revision, or `count` if there is none.
   func slot(atOrAfterRevision revision: Int64) -> Int {
-    binarySearchBoundary(count) { record($0).main < revision }
+    firstIndexByBinarySearch(count) { record($0).main < revision }
   }
 
   mutating func markSuperseded(_ slot: Int, by revision: Int64) {
@@ -123,7 +123,7 @@ struct LogSegment {
   }
 
   /// Registers a record that was just appended.
-  mutating func registerRecord(at offset: Int, superseded replaced: Int64) {
+  mutating func registerAppendedRecord(at offset: Int, superseded replaced: Int64) {
     let record = LogRecord(memory: memory, offset: offset)
     let ordinal = record.ordinal
     if isEmpty {
@@ -166,7 +166,7 @@ struct LogSegment {
       guard record(slot).memory === memory else { return self }
       if remaining.first == slot {
         remaining.removeFirst()
-        filtered.registerRecord(at: Int(offsets[slot]), superseded: superseded[slot])
+        filtered.registerAppendedRecord(at: Int(offsets[slot]), superseded: superseded[slot])
       } else {
         filtered.registerHole(at: Int(offsets[slot]))
       }
@@ -182,14 +182,14 @@ struct LogSegment {
   }
 
   /// Switches to a mapped file with the same bytes.
-  mutating func switchToMappedFile(to file: SegmentMemory, source: MappedSegmentSource) {
+  mutating func switchToMappedFile(to file: AppendOnlyBuffer, source: MappedSegmentSource) {
     precondition(file.count == memory.count, "a segment's file has all of its bytes")
     recordChecksums = (0..<count).map { record($0).computeChecksums() }
     (memory, self.source) = (file, source)
   }
 
   private mutating func updateChecksum() {
-    memory.update(&checksum, with: checksummed..<memory.count)
+    memory.updateChecksum(&checksum, with: checksummed..<memory.count)
     checksummed = memory.count
   }
 
@@ -202,13 +202,13 @@ struct LogSegment {
       memory: memory, offset: start, source: record.source, checksums: record.checksums)
     guard copy.verified.memory === memory else { return }
     copy.verifyBody()
-    registerRecord(at: start, superseded: other.superseded[slot])
+    registerAppendedRecord(at: start, superseded: other.superseded[slot])
   }
 }
 
 /// Returns the first index in 0..<count for which `isBefore` is false, by binary search. `isBefore`
 /// must be true for exactly the earlier indices.
-func binarySearchBoundary(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
+func firstIndexByBinarySearch(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
   var low = 0
   var high = count
   while low < high {

@@ -31,7 +31,7 @@ struct RevisionLog: ~Copyable {
   // MARK: Reading
 
   func record(_ ordinal: UInt64) -> LogRecord? {
-    guard let (segment, slot) = locate(of: ordinal) else { return nil }
+    guard let (segment, slot) = recordLocation(of: ordinal) else { return nil }
     return segments[segment].record(slot)
   }
 
@@ -51,12 +51,14 @@ struct RevisionLog: ~Copyable {
     let bytes = isForWrites ? 128 : 384
     var locations: [(segment: Int, slot: Int)] = []
     locations.reserveCapacity(ordinals.count)
-    for ordinal in ordinals { if let location = locate(of: ordinal) { locations.append(location) } }
+    for ordinal in ordinals {
+      if let location = recordLocation(of: ordinal) { locations.append(location) }
+    }
     // This loop is kept short, so that its cache misses overlap.
     let offsets = locations.map { segment, slot in
-      if isForWrites { prefetch.keepRead(segments[segment].superseded[slot]) }
+      if isForWrites { prefetch.preventReadElimination(segments[segment].superseded[slot]) }
       if slot < segments[segment].recordChecksums.count {
-        prefetch.keepRead(Int64(segments[segment].recordChecksums[slot].body))
+        prefetch.preventReadElimination(Int64(segments[segment].recordChecksums[slot].body))
       }
       return segments[segment].offsets[slot]
     }
@@ -66,7 +68,7 @@ struct RevisionLog: ~Copyable {
     prefetch.loadIntoCache()
   }
 
-  private func locate(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
+  private func recordLocation(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
     // This search has no branch that depends on the ordinal, so none is mispredicted.
     var (segment, count) = (0, starts.count)
     while count > 1 {
@@ -78,8 +80,8 @@ struct RevisionLog: ~Copyable {
     return (segment, slot)
   }
 
-  func locate(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
-    var segment = max(0, binarySearchBoundary(segments.count) { starts[$0] <= ordinal } - 1)
+  func recordLocation(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
+    var segment = max(0, firstIndexByBinarySearch(segments.count) { starts[$0] <= ordinal } - 1)
     var slot = segments[segment].slot(atOrAfter: ordinal)
     while slot == segments[segment].count {
       if segment == tail { return nil }
@@ -93,7 +95,7 @@ struct RevisionLog: ~Copyable {
   func ordinal(atOrAfterRevision revision: Int64) -> UInt64 {
     // Only the tail can be empty.
     let filled = segments[tail].isEmpty ? tail : segments.count
-    let segment = binarySearchBoundary(filled) { segments[$0].lastRevision < revision }
+    let segment = firstIndexByBinarySearch(filled) { segments[$0].lastRevision < revision }
     guard segment < filled else { return nextOrdinal }
     let slot = segments[segment].slot(atOrAfterRevision: revision)
     return damage.segment == nil ? segments[segment].ordinal(slot) : nextOrdinal
@@ -121,13 +123,13 @@ struct RevisionLog: ~Copyable {
     change.appendBody(to: memory)
     memory.append(user)
     precondition(memory.count == start + length, "a record has the length that was computed")
-    segments[tail].registerRecord(at: start, superseded: 0)
+    segments[tail].registerAppendedRecord(at: start, superseded: 0)
     bytes += length
     markSuperseded(change.previous, by: change.main)
   }
 
   mutating func markSuperseded(_ ordinal: UInt64, by revision: Int64) {
-    guard ordinal != 0, let (segment, slot) = locate(of: ordinal) else { return }
+    guard ordinal != 0, let (segment, slot) = recordLocation(of: ordinal) else { return }
     segments[segment].markSuperseded(slot, by: revision)
   }
 
@@ -154,7 +156,8 @@ struct RevisionLog: ~Copyable {
   /// Switches a sealed segment to its mapped file. Returns false if the file does not match.
   mutating func mapSegment(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
-    guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {
+    guard segments[position].memory.hasSameContents(file), let memory = AppendOnlyBuffer(file)
+    else {
       return false
     }
     let source = MappedSegmentSource(segmentIDs[position], reportingTo: damage)

@@ -42,7 +42,7 @@ extension KeySpace {
     budget.records -= max(1, scanned)
     budget.bytes -= output.buffer.count - start
     if scanned >= Self.sharedScanRecordsMin, events.count < Self.sharedScanEventsMax {
-      advanceOtherUnsyncedWatchers(
+      catchUpOtherUnsyncedWatchers(
         through: watcher.nextRevision...end, &budget, now, writer, &output, startingWith: stream)
     }
     if end == hub.position {
@@ -59,7 +59,7 @@ extension KeySpace {
   ) -> Int64 {
     var through = watcher.nextRevision - 1
     let first = log.ordinal(atOrAfterRevision: watcher.nextRevision)
-    guard var location = log.locate(atOrAfter: first) else { return hub.position }
+    guard var location = log.recordLocation(atOrAfter: first) else { return hub.position }
     while location.segment < log.segments.count {
       let segment = log.segments[location.segment]
       while location.slot < segment.count {
@@ -83,7 +83,7 @@ extension KeySpace {
 
   /// Scans `revisions` once for all unsynced watchers whose next revision is in that range, and
   /// advances them to its end as far as the budget allows.
-  private mutating func advanceOtherUnsyncedWatchers(
+  private mutating func catchUpOtherUnsyncedWatchers(
     through revisions: ClosedRange<Int64>, _ budget: inout WatchDeliveryBudget, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput, startingWith stream: UInt64
   ) {
@@ -127,14 +127,14 @@ extension KeySpace {
     var matchedRecords = [[Int]](repeating: [], count: participants.count)
     var matches: [Int] = []
     let first = log.ordinal(atOrAfterRevision: revisions.lowerBound)
-    guard var location = log.locate(atOrAfter: first) else { return matchedRecords }
+    guard var location = log.recordLocation(atOrAfter: first) else { return matchedRecords }
     while location.segment < log.segments.count {
       let segment = log.segments[location.segment]
       for slot in location.slot..<segment.count {
         let record = segment.record(slot)
         if record.main > revisions.upperBound { return matchedRecords }
         matches.removeAll(keepingCapacity: true)
-        ranges.collect(containing: record.key, into: &matches)
+        ranges.collectPayloads(containing: record.key, into: &matches)
         guard !matches.isEmpty else { continue }
         let position = batch.add(record)
         for participant in matches where hub.watchers[participants[participant]].accepts(record) {

@@ -131,7 +131,7 @@ extension KeySpace {
   ) throws(KVError) -> [Bytes] {
     guard let permissions = try permissions(identity) else { return [] }
     if permissions.covers(range, .read) { return [] }
-    let grants = range.isSingle ? existingGrantKeys(range.start, permissions) : []
+    let grants = range.isSingle ? existingAccessGrantKeys(range.start, permissions) : []
     if grants.isEmpty { throw .permissionDenied }
     return grants
   }

@@ -44,7 +44,7 @@ extension KeySpace {
     var bytes = 0
     var revoked: [Int] = []
     var slots: [Int] = []
-    guard var location = log.locate(atOrAfter: hub.nextOrdinal) else {
+    guard var location = log.recordLocation(atOrAfter: hub.nextOrdinal) else {
       // The revision has advanced without new records, because an import skipped revisions.
       return hub.position = revision
     }

@@ -226,7 +226,7 @@ struct WatcherRegistry {
 
   func collectMatchingWatchers(_ key: Bytes, into slots: inout [Int]) {
     if let exact = singleKeyWatchers[key] { slots += exact }
-    ranges.collect(containing: key, into: &slots)
+    ranges.collectPayloads(containing: key, into: &slots)
   }
 
   /// The slots of all open watchers, in ascending order.

@@ -22,7 +22,7 @@ extension StoreCommand {
     request.options = AuthUserAddOptions(noPassword: values.boolean("no-password"))
     if values.boolean("no-password") {
       request.password = ""
-    } else if let password = values.givenText("new-user-password") {
+    } else if let password = values.nonEmptyText("new-user-password") {
       request.password = password
     } else if let (name, password) = request.name.split(atFirst: ":") {
       if name.isEmpty { throw CommandFailure(.badArguments, "empty user name is not allowed") }

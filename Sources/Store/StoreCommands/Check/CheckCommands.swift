@@ -85,7 +85,7 @@ extension StoreCommand {
   }
 
   private static func keyPrefix(_ values: FlagValues) throws(CommandFailure) -> Bytes {
-    guard let prefix = values.givenText("prefix") else {
+    guard let prefix = values.nonEmptyText("prefix") else {
       throw CommandFailure(
         .badArguments, "--prefix must not be empty, because the check deletes all keys under it")
     }

@@ -46,8 +46,8 @@ extension ClientConfiguration {
     options.requestBytesMax = try Self.parseByteLimit("max-request-bytes", values)
     options.responseBytesMax = try Self.parseByteLimit("max-recv-bytes", values)
     if !values.boolean("insecure-transport") { try requireTLS(flag: "insecure-transport") }
-    if let token = values.givenText("auth-jwt-token") {
-      guard values.givenText("user") == nil else {
+    if let token = values.nonEmptyText("auth-jwt-token") {
+      guard values.nonEmptyText("user") == nil else {
         throw CommandFailure(.badArguments, "--auth-jwt-token and --user are mutually exclusive")
       }
       guard token.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
@@ -67,8 +67,8 @@ extension ClientConfiguration {
     var other = self
     other.endpoints = endpoints.split { $0 == "," || $0 == " " }.map(String.init)
     other.credentials = StoreCredentials(
-      trustedCAs: values.givenText(prefix + "cacert"),
-      certificate: values.givenText(prefix + "cert"), key: values.givenText(prefix + "key"))
+      trustedCAs: values.nonEmptyText(prefix + "cacert"),
+      certificate: values.nonEmptyText(prefix + "cert"), key: values.nonEmptyText(prefix + "key"))
     guard (other.credentials.certificate == nil) == (other.credentials.key == nil) else {
       throw CommandFailure(.badArguments, "--\(prefix)cert and --\(prefix)key must be set together")
     }
@@ -92,11 +92,11 @@ extension ClientConfiguration {
   private mutating func applyUserFlags(
     _ values: FlagValues, prefix: String, prompt: String, _ console: CommandConsole
   ) throws(CommandFailure) {
-    guard let user = values.givenText(prefix + "user") else {
+    guard let user = values.nonEmptyText(prefix + "user") else {
       guard values.source(of: prefix + "password") == .commandLine else { return }
       throw CommandFailure(.badArguments, "--\(prefix)password requires --\(prefix)user")
     }
-    if let password = values.givenText(prefix + "password") {
+    if let password = values.nonEmptyText(prefix + "password") {
       (credentials.user, credentials.password) = (user, password)
     } else if let (name, password) = user.split(atFirst: ":") {
       (credentials.user, credentials.password) = (String(name), String(password))

@@ -14,8 +14,8 @@ struct ServiceDiscovery {
 
   /// Returns nil without `--discovery-srv`.
   init?(_ values: FlagValues) throws(CommandFailure) {
-    guard values.givenText("discovery-srv") != nil else { return nil }
-    let suffix = values.givenText("discovery-srv-name").map { "-" + $0 } ?? ""
+    guard values.nonEmptyText("discovery-srv") != nil else { return nil }
+    let suffix = values.nonEmptyText("discovery-srv-name").map { "-" + $0 } ?? ""
     guard let domain = DomainName(values.text("discovery-srv")),
       let secure = DomainName("_etcd-client-ssl\(suffix)._tcp", in: domain),
       let plain = DomainName("_etcd-client\(suffix)._tcp", in: domain)

@@ -67,14 +67,14 @@ private struct DiffSession {
     let (entries, revision) = try await readInitialState()
     let updates = state.replace(with: entries)
     guard watches else {
-      return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
+      return console.write(Bytes(printer.renderText(updates.map(\.row), at: revision)))
     }
     printUpdates(updates)
     do { try await watchWithRecovery(after: revision) } catch { throw CommandFailure(error) }
   }
 
   private mutating func printUpdates(_ updates: [DiffState.Update]) {
-    console.write(Bytes(printer.text(updates)))
+    console.write(Bytes(printer.renderText(updates)))
   }
 
   // MARK: - Reading

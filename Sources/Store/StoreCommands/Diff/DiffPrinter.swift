@@ -16,21 +16,21 @@ struct DiffPrinter {
     self.isJSON = isJSON
   }
 
-  mutating func text(_ rows: [DiffRow], at revision: Int64) -> String {
+  mutating func renderText(_ rows: [DiffRow], at revision: Int64) -> String {
     if isJSON {
-      var document = json(rows)
+      var document = jsonDocument(rows)
       document["revision"] = .number(JSONNumber(revision))
       return Self.jsonLine(document)
     }
     switch target {
-    case .node(let name): return Self.text(ofNode: name, rows)
+    case .node(let name): return Self.renderText(ofNode: name, rows)
     case .allNodes: return rows.isEmpty ? "no nodes\n" : tableText(rows)
     case .prefixes: return rows.isEmpty ? "no keys under either prefix\n" : tableText(rows)
     }
   }
 
   /// Returns the output of a watch: a line for each row that changed.
-  mutating func text(_ updates: [DiffState.Update]) -> String {
+  mutating func renderText(_ updates: [DiffState.Update]) -> String {
     guard isJSON else {
       return tableText(updates.filter { $0.row.stateCells != $0.previous?.stateCells }.map(\.row))
     }
@@ -61,7 +61,7 @@ struct DiffPrinter {
     return table.renderKeepingWidths(Self.escapingControlCharacters(lines))
   }
 
-  private static func text(ofNode name: Bytes, _ rows: [DiffRow]) -> String {
+  private static func renderText(ofNode name: Bytes, _ rows: [DiffRow]) -> String {
     let pods = rows.filter { $0.kind == .pod }.map { [$0.name, $0.id.text] + $0.stateCells }
     let others = rows.filter { $0.kind != .pod && $0.kind != .node }
       .map { [$0.kind.rawValue, $0.name] + $0.stateCells }
@@ -90,19 +90,19 @@ struct DiffPrinter {
 
   // MARK: - JSON
 
-  private func json(_ rows: [DiffRow]) -> JSONObject {
+  private func jsonDocument(_ rows: [DiffRow]) -> JSONObject {
     var document = JSONObject()
     switch target {
-    case .node(let name): return Self.json(ofNode: name.text, rows)
+    case .node(let name): return Self.jsonDocument(ofNode: name.text, rows)
     case .prefixes: document["keys"] = .array(rows.map { .object($0.json) })
     case .allNodes:
       let nodes = Dictionary(grouping: rows, by: \.node).sorted { $0.key < $1.key }
-      document["nodes"] = .array(nodes.map { .object(Self.json(ofNode: $0.key, $0.value)) })
+      document["nodes"] = .array(nodes.map { .object(Self.jsonDocument(ofNode: $0.key, $0.value)) })
     }
     return document
   }
 
-  private static func json(ofNode name: String, _ rows: [DiffRow]) -> JSONObject {
+  private static func jsonDocument(ofNode name: String, _ rows: [DiffRow]) -> JSONObject {
     var object = JSONObject()
     object["node"] = .string(name)
     let lists: [(String, DiffRow.Kind)] = [

@@ -30,7 +30,7 @@ extension DiffRow {
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?, marker: KeyValue?) {
     self.init(key: id, desired: desired, actual: actual)
     let revision = desired?.modRevision ?? 0
-    applyReconcilerMarker(marker, actual: actual, isDesired: desired != nil) { record in
+    applyReconcilerStatus(marker, actual: actual, isDesired: desired != nil) { record in
       (record.error == nil ? record.revision : record.errorRevision) == revision
     }
   }
@@ -42,7 +42,7 @@ extension DiffRow {
     self.init(
       key: ReconcilerPrefixes.batchKey,
       desired: KeyValue(key: prefix, modRevision: newest, value: summary), actual: actual)
-    applyReconcilerMarker(marker, actual: actual, isDesired: true) { record in
+    applyReconcilerStatus(marker, actual: actual, isDesired: true) { record in
       guard record.error == nil else { return record.errorRevision >= newest }
       // A deletion leaves no key with a newer revision, so the number of keys is compared too.
       let keys = inputs.count { ReconcilerPrefixes.isSupportedKey($0.key.dropFirst(prefix.count)) }
@@ -50,7 +50,7 @@ extension DiffRow {
     }
   }
 
-  private mutating func applyReconcilerMarker(
+  private mutating func applyReconcilerStatus(
     _ marker: KeyValue?, actual: KeyValue?, isDesired: Bool, isCurrent: (ReconcileRecord) -> Bool
   ) {
     guard let marker else {

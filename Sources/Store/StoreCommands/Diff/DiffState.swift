@@ -29,12 +29,12 @@ struct DiffState {
     var before: [Bytes: [DiffRow]] = [:]
     for (key, entry) in changes {
       guard let (group, name) = target.groupAndName(of: key) else { continue }
-      if before[group] == nil { before[group] = target.rows(of: group, groups[group] ?? [:]) }
+      if before[group] == nil { before[group] = target.diffRows(of: group, groups[group] ?? [:]) }
       groups[group, default: [:]][name] = entry
       if groups[group]?.isEmpty == true { groups[group] = nil }
     }
     return before.keys.sorted().flatMap { group in
-      Self.updates(from: before[group] ?? [], to: target.rows(of: group, groups[group] ?? [:]))
+      Self.updates(from: before[group] ?? [], to: target.diffRows(of: group, groups[group] ?? [:]))
     }
   }
 

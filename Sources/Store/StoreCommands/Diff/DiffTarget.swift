@@ -76,7 +76,7 @@ enum DiffTarget: Hashable, Sendable {
   }
 
   /// Compares the entries of one group, which are given by their names within it.
-  func rows(of group: Bytes, _ entries: [Bytes: KeyValue]) -> [DiffRow] {
+  func diffRows(of group: Bytes, _ entries: [Bytes: KeyValue]) -> [DiffRow] {
     guard case .prefixes(let desired, let actual, let reconciler) = self else {
       return NodeDiff(node: group, entries: entries).rows
     }

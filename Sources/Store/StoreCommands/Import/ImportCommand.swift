@@ -19,7 +19,7 @@ extension StoreCommand {
           + "stop all clients that write to etcd")
     },
     { (values, session) async throws(CommandFailure) in
-      guard let endpoints = values.givenText("from"), values.operands.isEmpty else {
+      guard let endpoints = values.nonEmptyText("from"), values.operands.isEmpty else {
         throw CommandFailure(
           .badArguments, "import requires --from URL and accepts no arguments",
           hint: "See 'keelson help import'.")

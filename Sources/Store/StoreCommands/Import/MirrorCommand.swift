@@ -65,7 +65,9 @@ struct MirrorTransactionBuilder {
   private static let transactionBytes = 512 << 10
 
   init(_ values: FlagValues) throws(CommandFailure) {
-    let (replacement, removes) = (values.givenText("dest-prefix"), values.boolean("no-dest-prefix"))
+    let (replacement, removes) = (
+      values.nonEmptyText("dest-prefix"), values.boolean("no-dest-prefix")
+    )
     if removes, replacement != nil {
       throw CommandFailure(
         .badArguments,

@@ -136,7 +136,8 @@ struct StoreImport {
   private mutating func applyChangesUntilCutover(waitsForEnter: Bool) async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<ImportEvent>.makeStream()
     let inputTask = Task { [source, console, revision] in
-      await Self.forwardInputs(sink, from: source, after: revision, waitsForEnter ? console : nil)
+      await Self.forwardImportEvents(
+        sink, from: source, after: revision, waitsForEnter ? console : nil)
     }
     defer { inputTask.cancel() }
     var isCutOverRequested = !waitsForEnter
@@ -168,7 +169,7 @@ struct StoreImport {
     }
   }
 
-  private static func forwardInputs(
+  private static func forwardImportEvents(
     _ sink: AsyncStream<ImportEvent>.Continuation, from source: ImportStoreClient,
     after revision: Int64,
     _ console: CommandConsole?

@@ -55,7 +55,7 @@ package struct LockCandidate: Sendable {
   }
 
   /// Returns when the key that `acquire` returned no longer exists.
-  package func awaitLoss(of held: RangeResponse) async throws(StoreError) {
+  package func awaitLockLoss(of held: RangeResponse) async throws(StoreError) {
     var current = held
     while current.kvs.first?.createRevision == held.kvs.first?.createRevision {
       try await awaitDeletion(of: key, after: current.header?.revision ?? 0)

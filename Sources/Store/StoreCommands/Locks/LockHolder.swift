@@ -49,7 +49,7 @@ struct LockHolder {
       group.addTask { [value] in await Self.acquireAndHoldLock(candidate, value, sink) }
       defer { group.cancelAll() }
       do throws(CommandFailure) {
-        try await processInputs(inputs, sink)
+        try await handleLockEvents(inputs, sink)
         return nil
       } catch {
         // Print the error now, because releasing the lock may take until the request timeout.
@@ -74,14 +74,14 @@ struct LockHolder {
     do throws(StoreError) {
       let held = try await candidate.acquire(value: value)
       sink.yield(.acquired(held))
-      try await candidate.awaitLoss(of: held)
+      try await candidate.awaitLockLoss(of: held)
       sink.yield(.failed(.leaseExpired))
     } catch {
       sink.yield(.failed(error))
     }
   }
 
-  private func processInputs(
+  private func handleLockEvents(
     _ inputs: AsyncStream<LockEvent>, _ sink: AsyncStream<LockEvent>.Continuation
   ) async throws(CommandFailure) {
     var isHeld = false

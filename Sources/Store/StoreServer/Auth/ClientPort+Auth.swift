@@ -25,7 +25,7 @@ extension ClientPort {
 
   /// Whether the certificate's common name (CN) is used as a user name. This is never the case for
   /// a node certificate, so that the node CA cannot issue a certificate for the user `root`.
-  func certificateNamesUser(_ certificate: ClientIdentity) -> Bool {
+  func usesCommonNameAsUser(_ certificate: ClientIdentity) -> Bool {
     trustsCommonName && !certificate.commonName.isEmpty
       && certificate.organizations != [CertificateRoles.node]
   }
@@ -43,7 +43,7 @@ extension ClientPort {
     }
   }
 
-  private func finishPasswordJob(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
+  private func finishPasswordJob(_ origin: RequestOrigin, with outcome: PasswordWorkers.JobResult) {
     guard let owner else { return }
     switch outcome {
     case .request(let event): owner.handle(event)

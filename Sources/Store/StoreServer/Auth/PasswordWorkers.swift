@@ -8,7 +8,7 @@ import StoreServerCore
 /// Hashes and verifies passwords on threads of their own, so that neither requests nor TLS
 /// handshakes wait for them.
 final class PasswordWorkers {
-  enum Outcome: Sendable {
+  enum JobResult: Sendable {
     case token(String)
     /// The request, now with the hashed password, to pass to the member.
     case request(ClientEvent)
@@ -20,7 +20,7 @@ final class PasswordWorkers {
     /// Nil if the member issues no tokens.
     let issuer: StoreAuthTokens.Issuer?
     let isStillNeeded: () -> Bool
-    let completion: (Outcome) -> Void
+    let completion: (JobResult) -> Void
   }
 
   /// The queue limit, beyond which jobs are rejected. It is a minute of work for one thread at the
@@ -44,7 +44,7 @@ final class PasswordWorkers {
   /// Queues a job. It is dropped if `isStillNeeded` is false before or after the work.
   func add(
     _ job: PasswordJob, issuer: StoreAuthTokens.Issuer?, isStillNeeded: @escaping () -> Bool,
-    completion: @escaping (Outcome) -> Void
+    completion: @escaping (JobResult) -> Void
   ) {
     guard waiting.count < Self.waitingMax else { return completion(.rejected(.tooManyRequests)) }
     waiting.append(
@@ -57,7 +57,7 @@ final class PasswordWorkers {
       guard entry.isStillNeeded() else { continue }
       runningCount += 1
       let (job, issuer, cost) = (entry.job, entry.issuer, cost)
-      loop.offload(to: pool) {
+      loop.runInBackground(to: pool) {
         PasswordWorkers.perform(job, cost: cost, issuer: issuer)
       } completion: { [self] outcome in
         runningCount -= 1
@@ -68,11 +68,11 @@ final class PasswordWorkers {
   }
 
   private static func perform(_ job: PasswordJob, cost: Int, issuer: StoreAuthTokens.Issuer?)
-    -> Outcome
+    -> JobResult
   {
     guard case .verify(let user, let hash, let revision) = job.work else {
       guard job.password.count <= Bcrypt.passwordBytesMax,
-        let request = job.request(with: Bcrypt.hash(job.password, cost: cost))
+        let request = job.requestWithPasswordHash(with: Bcrypt.hash(job.password, cost: cost))
       else {
         return .rejected(EtcdStatus(code: 2, text: "bcrypt: password length exceeds 72 bytes"))
       }

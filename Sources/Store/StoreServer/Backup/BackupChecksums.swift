@@ -20,7 +20,7 @@ struct BackupChecksums {
   }
 
   /// Stops tracking a backup and returns its checksum message. Returns nil for other calls.
-  @discardableResult mutating func finish(_ origin: RequestOrigin) -> Bytes? {
+  @discardableResult mutating func takeChecksumMessage(_ origin: RequestOrigin) -> Bytes? {
     digests.removeValue(forKey: origin).map { SnapshotResponse(blob: $0.finish()).encoded }
   }
 }

@@ -12,7 +12,7 @@ public struct BackupRestore {
   private let values: FlagValues
   private let directory: String
 
-  public struct Outcome: Sendable {
+  public struct RestoreSummary: Sendable {
     public let directory: String
     public let keys: Int
     /// The backup's revision, and the revision at which the member starts.
@@ -62,7 +62,7 @@ public struct BackupRestore {
     self.directory = directory
   }
 
-  public func run(from backup: BackupFile) throws(RestoreError) -> Outcome {
+  public func run(from backup: BackupFile) throws(RestoreError) -> RestoreSummary {
     let skipped = values.integer("bump-revision")
     guard (0...1 << 50).contains(skipped) else {
       throw .flags(
@@ -100,7 +100,7 @@ public struct BackupRestore {
     _ = try wrappingStartError { () throws(StartError) in
       try wal.linkToDataDirectory(Logger("store", minimum: .warn))
     }
-    return Outcome(
+    return RestoreSummary(
       directory: directory, keys: keys, revisions: (revision, revision + skipped),
       oldDataDirectory: oldDataDirectory)
   }

@@ -130,7 +130,7 @@ extension ClientPort {
 
   private static func parseGRPCTimeout(in fields: HeaderFields) throws(EtcdStatus) -> Duration? {
     guard let value = fields[FieldName.grpcTimeout] else { return nil }
-    guard let nanoseconds = GRPCRequest.nanoseconds(timeout: value) else {
+    guard let nanoseconds = GRPCRequest.parseNanoseconds(timeout: value) else {
       throw EtcdStatus(code: 3, text: "invalid grpc-timeout: \(value.text)")
     }
     return .nanoseconds(Int64(min(nanoseconds, 1 << 60)))
@@ -192,7 +192,7 @@ extension ClientPort {
     server?.sendBody(chunk, isLast: false, on: origin.id)
   }
 
-  func finish(_ call: GatewayCall, response: Bytes, on stream: HTTPStreamID) {
+  func finishCall(_ call: GatewayCall, response: Bytes, on stream: HTTPStreamID) {
     do throws(ProtobufError) {
       let body = try call.encoder.encode(response)
       guard call.hasSentHead else {
@@ -201,11 +201,11 @@ extension ClientPort {
       }
       server?.sendBody(body, isLast: true, on: stream)
     } catch {
-      finish(call, status: Self.status(of: error), on: stream)
+      finishCall(call, status: Self.status(of: error), on: stream)
     }
   }
 
-  func finish(_ call: GatewayCall, status: EtcdStatus, on stream: HTTPStreamID) {
+  func finishCall(_ call: GatewayCall, status: EtcdStatus, on stream: HTTPStreamID) {
     let isStream = call.encoder.isStream
     let last =
       status.code == 0

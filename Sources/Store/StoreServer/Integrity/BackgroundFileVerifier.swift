@@ -10,7 +10,7 @@ import StoreServerCore
 /// own descriptors and mappings still work after a file has been deleted or replaced.
 final class BackgroundFileVerifier {
   /// Damage that was found in the data directory.
-  enum Finding: Sendable {
+  enum DetectedDamage: Sendable {
     case damaged(FilePath)
     /// The file `member` or `peers` does not have the expected content.
     case identityDamaged(String)
@@ -40,7 +40,7 @@ final class BackgroundFileVerifier {
   /// Runs the checks for one `period`, and calls `report` on the event loop for each finding.
   func verifyNextFiles(
     _ member: borrowing StoreMember, _ clusterIdentity: ClusterIdentity, on loop: EventLoop,
-    report: @escaping (Finding) -> Void
+    report: @escaping (DetectedDamage) -> Void
   ) {
     guard !isBusy else { return }
     if remaining.isEmpty, loop.now >= nextPass {
@@ -54,8 +54,8 @@ final class BackgroundFileVerifier {
     }
     let identityFiles = clusterIdentity.files
     isBusy = true
-    loop.offload(to: workers) { [directory, checks] in
-      BackgroundFileVerifier.verify(checks, and: identityFiles, in: directory)
+    loop.runInBackground(to: workers) { [directory, checks] in
+      BackgroundFileVerifier.findDamage(checks, and: identityFiles, in: directory)
     } completion: { [self] findings in
       isBusy = false
       for finding in findings { report(finding) }
@@ -69,24 +69,24 @@ final class BackgroundFileVerifier {
     return (damaged ?? all.first { !Self.isIntact($0, in: directory, readsContent: false) })?.path
   }
 
-  private static func verify(
+  private static func findDamage(
     _ checks: [(file: StoredFile, readsContent: Bool)], and identityFiles: [String: Bytes],
     in directory: String
-  ) -> [Finding] {
+  ) -> [DetectedDamage] {
     let damaged = checks.filter { !isIntact($0.file, in: directory, readsContent: $0.readsContent) }
     let changed = identityFiles.filter { name, content in
-      !passesUnlessDamaged { try Files.read("\(directory)/\(name)") == content }
+      !runIgnoringUnrelatedErrors { try Files.read("\(directory)/\(name)") == content }
     }
-    guard passesUnlessDamaged({ try Files.status(directory).kind == .directory }) else {
+    guard runIgnoringUnrelatedErrors({ try Files.status(directory).kind == .directory }) else {
       return [.directoryRemoved]
     }
-    return changed.map { Finding.identityDamaged($0.key) }
-      + damaged.map { Finding.damaged($0.file.path) }
+    return changed.map { DetectedDamage.identityDamaged($0.key) }
+      + damaged.map { DetectedDamage.damaged($0.file.path) }
   }
 
   private static func isIntact(_ file: StoredFile, in directory: String, readsContent: Bool) -> Bool
   {
-    passesUnlessDamaged {
+    runIgnoringUnrelatedErrors {
       let descriptor = try Files.open("\(directory)/\(file.path.text)", [.read])
       let size = try descriptor.status().size
       guard readsContent else { return size >= file.sizeMin }
@@ -96,7 +96,7 @@ final class BackgroundFileVerifier {
 
   /// Runs a check and returns its result. Errors that do not indicate damage, such as a lack of
   /// file descriptors, count as a pass.
-  private static func passesUnlessDamaged(_ check: () throws -> Bool) -> Bool {
+  private static func runIgnoringUnrelatedErrors(_ check: () throws -> Bool) -> Bool {
     do {
       return try check()
     } catch {

@@ -81,13 +81,13 @@ public struct DataDirectoryVerification: Sendable {
     memberConfiguration.encryption = encryption
     let mark = (try? Files.read(path + "/applied")).flatMap(AppliedEntryMark.latest(in:))
     let check = DirectoryCheckResult(memberConfiguration, on: disk, mark: mark) {
-      StoreProcess.mapping(of: $0, in: path)
+      StoreProcess.mapFile(of: $0, in: path)
     }
     // The list is empty for a directory of the first release, which did not store one.
     let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
       let root = if case .log = error { disk.rootDirectory(of: "wal") } else { path }
-      report(error, in: root, isAlone: isAlone)
+      recordError(error, in: root, isAlone: isAlone)
     }
     if Files.exists("\(path)/\(MemberRebuild.marker)") {
       damage.append(
@@ -123,7 +123,7 @@ public struct DataDirectoryVerification: Sendable {
       damage.append(StartError.errorMessage(of: .identityLost(remains: "checkpoint"), path))
     case .failure(.corrupt) where fromPeersFile != nil:
       damage.append("\(path)/member is damaged. \(rewrite)")
-    case .failure(let error): report(error, in: path, isAlone: false)
+    case .failure(let error): recordError(error, in: path, isAlone: false)
     case .success: break
     }
     // The first release did not write `peers`, and `log-end` was added later. So `peers` is
@@ -137,7 +137,7 @@ public struct DataDirectoryVerification: Sendable {
     return fromPeersFile ?? ClusterIdentity(identity: identity ?? unknown, memberList: MemberList())
   }
 
-  private mutating func report(_ error: MemberError, in root: String, isAlone: Bool) {
+  private mutating func recordError(_ error: MemberError, in root: String, isAlone: Bool) {
     let text = StartError.errorMessage(of: error, root)
     switch error {
     case .keyMissing, .disk, .log(.disk): return errors.append(text)

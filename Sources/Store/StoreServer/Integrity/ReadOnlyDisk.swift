@@ -33,7 +33,7 @@ final class ReadOnlyDisk: Disk {
     }
   }
 
-  func submit(_ operations: [DiskOperation], token: DiskToken) {
+  func submit(_ operations: [DiskOperation], token: DiskRequestID) {
     preconditionFailure("the disk is read-only")
   }
 

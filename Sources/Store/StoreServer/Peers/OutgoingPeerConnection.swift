@@ -147,7 +147,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
     if let address = url.literalAddress { return connect(to: address, url) }
     state = .resolving
     let (host, port) = (url.host, url.port)
-    transport.loop.offload(to: workers) {
+    transport.loop.runInBackground(to: workers) {
       Result { () throws(ResolveError) in try HostNameResolver.resolve(host, port: port) }
     } completion: { [self] outcome in
       guard case .resolving = state else { return }

@@ -4,7 +4,7 @@ import StoreServerCore
 /// The handshake message of a peer connection. The dialer sends its own ID and the one that it
 /// expects. The acceptor responds with its own ID, and accepts or rejects the connection.
 public struct PeerHandshake: Equatable, Sendable {
-  public enum Verdict: UInt16, Hashable, Sendable, CaseIterable {
+  public enum HandshakeStatus: UInt16, Hashable, Sendable, CaseIterable {
     case accepted = 0
     /// The acceptor belongs to another cluster.
     case otherCluster = 1
@@ -20,9 +20,9 @@ public struct PeerHandshake: Equatable, Sendable {
   public let from: NodeID
   public let to: NodeID
   /// The acceptor's decision. A dialer always sends `.accepted`.
-  public let verdict: Verdict
+  public let verdict: HandshakeStatus
 
-  public init(cluster: UInt64, from: NodeID, to: NodeID, verdict: Verdict = .accepted) {
+  public init(cluster: UInt64, from: NodeID, to: NodeID, verdict: HandshakeStatus = .accepted) {
     self.cluster = cluster
     self.from = from
     self.to = to
@@ -62,7 +62,7 @@ public struct PeerHandshake: Equatable, Sendable {
       }
       let version = try reader.readInteger(littleEndian: UInt16.self)
       guard version == Self.version else { throw PeerFramingError.unknownVersion(version) }
-      let verdict = Verdict(rawValue: try reader.readInteger(littleEndian: UInt16.self))
+      let verdict = HandshakeStatus(rawValue: try reader.readInteger(littleEndian: UInt16.self))
       guard let verdict else { throw PeerFramingError.malformedHello }
       self.verdict = verdict
       cluster = try reader.readInteger(littleEndian: UInt64.self)
@@ -73,9 +73,9 @@ public struct PeerHandshake: Equatable, Sendable {
     }
   }
 
-  public func computeVerdict(
+  public func handshakeStatus(
     by local: NodeID, of cluster: UInt64, members: [NodeID], removed: [NodeID] = []
-  ) -> Verdict {
+  ) -> HandshakeStatus {
     if self.cluster != cluster { return .otherCluster }
     if to != local { return .otherMember }
     if removed.contains(from) { return .removed }
@@ -83,7 +83,7 @@ public struct PeerHandshake: Equatable, Sendable {
   }
 }
 
-extension PeerHandshake.Verdict: CustomStringConvertible {
+extension PeerHandshake.HandshakeStatus: CustomStringConvertible {
   /// The verdict as the accepting member logs it.
   public var description: String {
     switch self {

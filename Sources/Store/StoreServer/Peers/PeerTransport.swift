@@ -203,8 +203,10 @@ package final class PeerTransport: Network {
 
   /// Decides whether to accept a peer's handshake. Closes an accepted peer's older connection,
   /// which must be dead if the peer dials again.
-  func evaluateHandshake(_ hello: PeerHandshake, on connectionID: UInt64) -> PeerHandshake.Verdict {
-    let verdict = hello.computeVerdict(
+  func evaluateHandshake(_ hello: PeerHandshake, on connectionID: UInt64)
+    -> PeerHandshake.HandshakeStatus
+  {
+    let verdict = hello.handshakeStatus(
       by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)
     if verdict == .accepted {
       for (other, peer) in incoming where other != connectionID && peer.peer == hello.from {

@@ -43,7 +43,7 @@ extension ClusterIdentity {
       return isForcedNewCluster
         ? ClusterIdentity(identity: stored, memberList: MemberList()) : fromFlags
     }
-    guard stored == fromFlags.identity || saved.isCompatible(configuration) else {
+    guard stored == fromFlags.identity || saved.matchesConfiguration(configuration) else {
       return fromFlags
     }
     // Until the cluster has a replicated member list, the flags give each member's current address.
@@ -56,7 +56,7 @@ extension ClusterIdentity {
   }
 
   /// Whether the flags differ from the original ones only in members and addresses.
-  private func isCompatible(_ configuration: StoreConfiguration) -> Bool {
+  private func matchesConfiguration(_ configuration: StoreConfiguration) -> Bool {
     guard !token.isEmpty else {
       return !memberList.members.contains {
         $0.name == configuration.name && $0.id != identity.member.value
@@ -108,8 +108,8 @@ extension ClusterIdentity {
       let member = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       self.init(
         identity: MemberIdentity(cluster: cluster, member: member),
-        token: try reader.readPrefixed().text,
-        memberList: try MemberList(decoding: reader.readPrefixed()))
+        token: try reader.readLengthPrefixed().text,
+        memberList: try MemberList(decoding: reader.readLengthPrefixed()))
     } catch {
       return nil
     }

@@ -294,7 +294,7 @@ extension StoreConfiguration {
     let streams = try Self.nonNegativeFlagValue("max-concurrent-streams", values)
     streamsPerConnectionMax = streams == 0 ? Int(Int32.max) : min(streams, Int(Int32.max))
     watchProgressInterval = Self.watchProgressInterval(values, &warnings)
-    certificateRolesFile = values.givenText("certificate-roles")
+    certificateRolesFile = values.nonEmptyText("certificate-roles")
     encryptionKeyFile = values.text("encryption-key-file")
     log = try StoreLogOptions(values)
     keepAlive = KeepAlive(values)

@@ -45,7 +45,7 @@ public enum StoreProcess {
 
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
-    if PrivateRoot.isEntered { Machine.exit(restartExitCode) }
+    if PrivateRootFileSystem.isEntered { Machine.exit(restartExitCode) }
     let path = try wrappingErrno("cannot re-execute the keelson binary") { () throws(Errno) in
       try Machine.executablePath()
     }
@@ -271,7 +271,7 @@ public enum StoreProcess {
     do throws(MemberError) {
       member = try StoreMember.recover(
         memberConfiguration, disk: disk, time: time, seed: Machine.randomUInt64(), mark: mark,
-        map: { mapping(of: $0, in: directory) })
+        map: { mapFile(of: $0, in: directory) })
     } catch {
       throw .member(error, directory: directory)
     }
@@ -294,7 +294,7 @@ public enum StoreProcess {
     return member
   }
 
-  static func mapping(of file: FilePath, in directory: String) -> FileMapping? {
+  static func mapFile(of file: FilePath, in directory: String) -> FileMapping? {
     // On failure the member reads the file instead, and reports any error then.
     try? FileMapping("\(directory)/\(file.text)")
   }

@@ -3,7 +3,7 @@ public import KVStore
 
 /// A password operation, which is too slow to run on the event loop.
 public struct PasswordJob: Sendable {
-  public enum Work: Sendable {
+  public enum Operation: Sendable {
     /// Compare the password with the hash, and respond to the Authenticate call with a token for
     /// this auth revision. The hash is empty if the user does not exist.
     case verify(user: Bytes, hash: Bytes, revision: UInt64)
@@ -13,5 +13,5 @@ public struct PasswordJob: Sendable {
 
   public let origin: RequestOrigin
   public let password: Bytes
-  public let work: Work
+  public let work: Operation
 }

@@ -45,7 +45,7 @@ extension StoreMember {
     _ kind: AuthChange.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
   ) {
     if kind == .enable, wouldLockOutComponents {
-      return output.end(origin, .componentsWithoutRoles)
+      return output.endCall(origin, .componentsWithoutRoles)
     }
     let change = AuthChange(kind, request: body, secret: configuration.proposedTokenSecret)
     propose(.auth, change.encoded, identity, for: .unary(origin))
@@ -83,7 +83,7 @@ extension StoreMember {
       let kind: AuthChange.Kind = method == .userAdd ? .addUser : .changePassword
       return proposeAuthChange(kind, withoutPassword, identity, for: origin)
     }
-    let work = PasswordJob.Work.hash(method, identity, request: withoutPassword)
+    let work = PasswordJob.Operation.hash(method, identity, request: withoutPassword)
     enqueueRead(
       .password(PasswordJob(origin: origin, password: Bytes(password), work: work)), origin,
       identity)
@@ -108,7 +108,7 @@ extension StoreMember {
         .offerSecret, request: Bytes(), secret: configuration.proposedTokenSecret)
       return propose(.auth, offer.encoded, .store, for: .authenticate(origin, request))
     }
-    let work = PasswordJob.Work.verify(user: user, hash: hash, revision: keySpace.authRevision)
+    let work = PasswordJob.Operation.verify(user: user, hash: hash, revision: keySpace.authRevision)
     output.emit(
       .password(PasswordJob(origin: origin, password: Bytes(request.password), work: work)))
   }
@@ -149,7 +149,7 @@ extension StoreMember {
 
 extension PasswordJob {
   /// Returns the request of `Work.hash` with the hash in it; nil for other work.
-  public func request(with hash: Bytes) -> ClientEvent? {
+  public func requestWithPasswordHash(with hash: Bytes) -> ClientEvent? {
     guard case .hash(let method, let identity, let request) = work else { return nil }
     // In protobuf, the last occurrence of a field wins.
     let encoded = Base64.encode(hash)

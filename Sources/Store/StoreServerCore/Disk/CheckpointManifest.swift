@@ -75,10 +75,10 @@ extension CheckpointManifest {
     guard term.value < 1 << 62, index.value < 1 << 62 else { return nil }
     let generation = try reader.readInteger(littleEndian: UInt64.self)
     let offset = try reader.readInteger(littleEndian: UInt64.self)
-    guard let configuration = ClusterConfiguration(decoding: try reader.readPrefixed()) else {
+    guard let configuration = ClusterConfiguration(decoding: try reader.readLengthPrefixed()) else {
       return nil
     }
-    let state = try reader.readPrefixed()
+    let state = try reader.readLengthPrefixed()
     guard reader.isAtEnd else { return nil }
     return CheckpointManifest(
       snapshot: SnapshotMetadata(

@@ -55,7 +55,7 @@ struct Checkpointer {
 
   mutating func request() { isRequested = true }
 
-  mutating func measureLogGrowth(from logBytes: UInt64) { logBytesAtStart = logBytes }
+  mutating func resetLogGrowthBaseline(from logBytes: UInt64) { logBytesAtStart = logBytes }
 
   mutating func start(
     _ snapshot: SnapshotMetadata, of keySpace: borrowing KeySpace, logBytes: UInt64
@@ -112,7 +112,7 @@ struct Checkpointer {
 
   /// Makes this the latest checkpoint, and returns the operations that remove unused files.
   /// `transferred` are the segments of a snapshot transfer in progress.
-  mutating func adopt(_ stored: StoredCheckpoint, keeping transferred: [SegmentID])
+  mutating func setLatestCheckpoint(_ stored: StoredCheckpoint, keeping transferred: [SegmentID])
     -> [DiskOperation]
   {
     let needed = Set(stored.segments + transferred)
@@ -130,7 +130,7 @@ struct Checkpointer {
 
   /// Returns a file of the latest checkpoint for a peer, or nil if it has no such file. If a
   /// compaction has rewritten the segment, returns nil and requests a new checkpoint.
-  mutating func serve(
+  mutating func fileForPeer(
     _ file: Bytes, of snapshot: LogIndex, from keySpace: borrowing KeySpace, applied: LogIndex
   ) -> Bytes? {
     servingTicks = 2 * configuration.electionTicks

@@ -46,16 +46,16 @@ enum MemberDirectory {
   fileprivate static let header = ChecksumHeader(magic: "KEELMEM\n", version: 1)
   private static let identityBytes = 32
 
-  enum Content {
+  enum DirectoryState {
     /// The directory has no member. `leftovers` are files from an interrupted start, to be removed.
     case new(leftovers: [FilePath])
     case member
   }
 
   /// Throws if the directory belongs to another member, or has data but no identity.
-  static func inspect(
+  static func inspectState(
     _ configuration: MemberConfiguration, _ disk: any Disk
-  ) throws(MemberError) -> Content {
+  ) throws(MemberError) -> DirectoryState {
     var names: [String] = []
     var dataFiles: [FilePath] = []
     do throws(DiskError) {

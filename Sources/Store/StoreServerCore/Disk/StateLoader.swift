@@ -85,7 +85,7 @@ struct StateLoader {
   {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last
-    let log = WALInspection(
+    let log = WALInspectionResult(
       configuration.wal, on: disk, checkpoint: last, durableFloor: manifest.durableFloor)
     guard let tornPosition = log.tornPosition,
       mark.applied.index > (log.entries.last?.index ?? last.index)
@@ -123,7 +123,7 @@ struct StateLoader {
           try restoration.addSegment(configuration.encryption.decrypt(readFile(file), of: file))
         }
       }
-      return try restoration.finish()
+      return try restoration.buildKeySpace()
     } catch KVFormatError.wrongSegment(let id) {
       throw .corrupt(file: CheckpointManifest.segmentFilePath(id), offset: 0)
     } catch let error as KVFormatError {

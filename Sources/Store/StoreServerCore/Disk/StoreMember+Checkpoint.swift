@@ -5,7 +5,7 @@ import WAL
 
 extension StoreMember {
   /// Starts a checkpoint if the log has grown enough, or submits its next write.
-  mutating func advanceCheckpoint() {
+  mutating func startOrContinueCheckpoint() {
     if !checkpoint.isWriting {
       guard checkpoint.isDue(applied: applied.index, logBytes: log.flushedBytes),
         !snapshots.isInstalling
@@ -35,7 +35,7 @@ extension StoreMember {
   /// files.
   mutating func setCurrentCheckpoint(_ stored: StoredCheckpoint) {
     let operations =
-      checkpoint.adopt(stored, keeping: snapshots.segments)
+      checkpoint.setLatestCheckpoint(stored, keeping: snapshots.segments)
       + log.releaseSegments(through: stored.snapshot.last.index)
     if !operations.isEmpty { output.submit(operations, .housekeeping) }
   }

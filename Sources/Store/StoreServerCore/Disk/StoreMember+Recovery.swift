@@ -19,11 +19,11 @@ extension StoreMember {
         <= min(configuration.wal.entryBytesMax, MemberLimits.requestBytesCeiling + (64 << 10)),
       "a log entry holds any request")
     var random = PRNG(seed: seed)
-    if case .new(let leftovers) = try MemberDirectory.inspect(configuration, disk) {
+    if case .new(let leftovers) = try MemberDirectory.inspectState(configuration, disk) {
       try initializeDataDirectory(configuration, leftovers, disk, salt: random.next())
     }
     let stored = try StateLoader(configuration, disk, map: map).load(mark: mark)
-    let progress = RecoveredProgress(
+    let progress = RecoveredLogPositions(
       mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: stored.entries)
     let raft = RaftNode(
       configuration: raftSettings(configuration, seed: random.next()),
@@ -50,7 +50,8 @@ extension StoreMember {
 
   private init(
     _ configuration: MemberConfiguration, _ raft: RaftNode, _ stored: consuming StoredMemberState,
-    _ progress: RecoveredProgress, _ watermarks: PeerWatermarks, time: ClockReading, random: PRNG
+    _ progress: RecoveredLogPositions, _ watermarks: PeerWatermarks, time: ClockReading,
+    random: PRNG
   ) {
     var random = random
     self.configuration = configuration
@@ -116,7 +117,7 @@ extension StoreMember {
 
 /// The log positions that a member had reached when its previous process ended, according to its
 /// disk.
-struct RecoveredProgress {
+struct RecoveredLogPositions {
   /// An index that is known to be committed.
   let committed: LogIndex
   /// The last index that the previous process applied, or nil if that is unknown.

@@ -68,7 +68,7 @@ extension StoreMember {
     var state = try loader.loadKeySpace(manifest.state)
     try loader.removeUnusedFiles(state.segments)
     let (snapshot, wal) = (manifest.snapshot, configuration.wal)
-    let log = WALInspection(wal, on: disk, checkpoint: snapshot.last, durableFloor: .zero)
+    let log = WALInspectionResult(wal, on: disk, checkpoint: snapshot.last, durableFloor: .zero)
     if case .disk(let error)? = log.error { throw .disk(error) }
     for entry in log.entries { try replay(configuration.decrypted(entry), on: &state) }
     let revision = state.revision
@@ -90,7 +90,7 @@ extension StoreMember {
   static func replay(_ entry: Entry, on state: inout KeySpace) throws(MemberError) {
     guard entry.kind == .command else { return }
     do throws(KVFormatError) {
-      var outcomes = AppliedOutcomes()
+      var outcomes = CommandResults()
       let batch = try CommandBatch(decoding: entry.payload)
       state.apply(batch, respondingTo: NodeID(0), header: ResponseHeader(), into: &outcomes)
     } catch {

@@ -37,7 +37,7 @@ struct JSONScanner {
   mutating func isNext(_ character: Unicode.Scalar) -> Bool { peek() == UInt8(ascii: character) }
 
   mutating func consumeIfNext(_ character: Unicode.Scalar) -> Bool {
-    isNext(character) && consumeIfAtOffset(character)
+    isNext(character) && consumeWithoutSkippingSpace(character)
   }
 
   /// Consumes `true`, `false` or `null` if it is the next token.
@@ -54,7 +54,7 @@ struct JSONScanner {
     return false
   }
 
-  private mutating func consumeIfAtOffset(_ character: Unicode.Scalar) -> Bool {
+  private mutating func consumeWithoutSkippingSpace(_ character: Unicode.Scalar) -> Bool {
     guard offset < text.count, text[offset] == UInt8(ascii: character) else { return false }
     offset += 1
     return true
@@ -73,12 +73,12 @@ struct JSONScanner {
   mutating func readString() throws(Failure) -> Bytes {
     guard consumeIfNext("\"") else { throw expectationError("a string") }
     let first = readUnescapedBytes()
-    if consumeIfAtOffset("\"") { return first }
+    if consumeWithoutSkippingSpace("\"") { return first }
     var string = ByteBuffer()
     string.write(first)
-    while !consumeIfAtOffset("\"") {
+    while !consumeWithoutSkippingSpace("\"") {
       guard offset < text.count else { throw makeError(.unexpectedEnd) }
-      guard consumeIfAtOffset("\\"), let scalar = readEscape() else {
+      guard consumeWithoutSkippingSpace("\\"), let scalar = readEscape() else {
         throw makeError(.invalidString)
       }
       string.write(String(scalar))
@@ -110,7 +110,8 @@ struct JSONScanner {
     case "u":
       guard let high = readCodeUnit() else { return nil }
       guard (0xD800..<0xDC00).contains(high) else { return Unicode.Scalar(high) }
-      guard consumeIfAtOffset("\\"), consumeIfAtOffset("u"), let low = readCodeUnit(),
+      guard consumeWithoutSkippingSpace("\\"), consumeWithoutSkippingSpace("u"),
+        let low = readCodeUnit(),
         (0xDC00..<0xE000).contains(low)
       else { return nil }
       return Unicode.Scalar(0x10000 + (high - 0xD800) << 10 + (low - 0xDC00))
@@ -139,7 +140,7 @@ struct JSONScanner {
   /// integers.
   mutating func readInteger() throws(Failure) -> Integer {
     let isQuoted = consumeIfNext("\"")
-    guard let number = readNumber(), !isQuoted || consumeIfAtOffset("\"") else {
+    guard let number = readNumber(), !isQuoted || consumeWithoutSkippingSpace("\"") else {
       throw expectationError("an integer")
     }
     var magnitude: UInt64 = 0
@@ -168,17 +169,19 @@ struct JSONScanner {
   }
 
   private mutating func readNumber() -> NumberParts? {
-    let isNegative = consumeIfAtOffset("-")
+    let isNegative = consumeWithoutSkippingSpace("-")
     guard let integerPart = readDigits(),
       integerPart.count == 1 || text[integerPart.lowerBound] != UInt8(ascii: "0")
     else { return nil }
     var number = NumberParts(isNegative: isNegative, integerPart: integerPart)
-    if consumeIfAtOffset(".") {
+    if consumeWithoutSkippingSpace(".") {
       guard let fraction = readDigits() else { return nil }
       number.fraction = fraction
     }
-    guard consumeIfAtOffset("e") || consumeIfAtOffset("E") else { return number }
-    let sign = consumeIfAtOffset("+") || !consumeIfAtOffset("-") ? 1 : -1
+    guard consumeWithoutSkippingSpace("e") || consumeWithoutSkippingSpace("E") else {
+      return number
+    }
+    let sign = consumeWithoutSkippingSpace("+") || !consumeWithoutSkippingSpace("-") ? 1 : -1
     guard let digits = readDigits() else { return nil }
     // The cap is far above the length of any request, so it changes no result.
     number.exponent = sign * text[digits].reduce(0) { min($0 * 10 + Int($1 & 15), 1 << 40) }

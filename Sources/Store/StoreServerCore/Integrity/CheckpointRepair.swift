@@ -158,7 +158,8 @@ public struct CheckpointRepair {
     if let local, intact.union(remote.segments).isSuperset(of: local.segments) { return local }
     let last = remote.manifest.snapshot.last
     guard last.index > .zero else { return nil }
-    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, durableFloor: .zero)
+    let log = WALInspectionResult(
+      configuration.wal, on: disk, checkpoint: last, durableFloor: .zero)
     switch log.error {
     case nil: break
     case .corrupt(_, _, .gap)?, .corrupt(_, _, .missingSegment)?: return nil

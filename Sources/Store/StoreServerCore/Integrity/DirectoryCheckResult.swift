@@ -30,7 +30,7 @@ public struct DirectoryCheckResult: Sendable {
     // Without a manifest, assume a checkpoint beyond all entries, so that the log's checksums can
     // still be verified.
     let last = manifest?.snapshot.last ?? EntryID(term: .zero, index: LogIndex(1 << 62))
-    let log = WALInspection(
+    let log = WALInspectionResult(
       configuration.wal, on: disk, checkpoint: last,
       durableFloor: max(durableFloor, manifest?.durableFloor ?? .zero))
     (entryCount, hasTornWrite) = (log.entries.count, log.tornPosition != nil)

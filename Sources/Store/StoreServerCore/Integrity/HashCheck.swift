@@ -3,7 +3,7 @@ import KVStore
 import Raft
 
 /// The revisions that a member had after applying the log up to `index`.
-struct HashPoint: Equatable {
+struct HashedLogPosition: Equatable {
   var index: LogIndex
   var revision: Int64
   var compactRevision: Int64
@@ -15,28 +15,28 @@ struct HashPoint: Equatable {
 /// the check for itself, so a leader with wrong data cannot declare the others corrupt.
 struct HashCheckState {
   /// One comparison of the local hash with the hashes of the other voters.
-  struct Round {
-    let point: HashPoint
+  struct ComparisonRound {
+    let point: HashedLogPosition
     let startedAt: Instant
     /// Set once the local hash is known, because the time needed depends on the size of the data.
     var deadline: Instant?
     var hashes: [NodeID: UInt64] = [:]
   }
 
-  struct Computation {
-    let point: HashPoint
+  struct HashComputation {
+    let point: HashedLogPosition
     var requesters: [NodeID]
     var reading: IncrementalHash
 
     var hash: UInt64 { UInt64(reading.value) }
   }
 
-  private(set) var round: Round?
+  private(set) var round: ComparisonRound?
   /// The start of the next round; nil until the first one has ended.
   private var due: Instant?
-  private var computations: [Computation] = []
+  private var computations: [HashComputation] = []
   /// The last result, which an idle member does not compute again.
-  private var cached: (point: HashPoint, hash: UInt64)?
+  private var cached: (point: HashedLogPosition, hash: UInt64)?
   /// The lowest index for which requests are served.
   private var firstIndex = LogIndex.zero
 
@@ -56,15 +56,16 @@ struct HashCheckState {
   /// Whether a round is in progress or must start.
   func isDue(at now: Instant) -> Bool { round != nil || due.map { $0 <= now } ?? true }
 
-  mutating func startRound(_ point: HashPoint, at now: Instant) {
-    round = Round(point: point, startedAt: now)
+  mutating func startRound(_ point: HashedLogPosition, at now: Instant) {
+    round = ComparisonRound(point: point, startedAt: now)
   }
 
   /// Records a member's hash, and returns the round if the hash belongs to it. `deadline` is that
   /// of a request, and is passed with the local hash only.
-  mutating func record(
-    _ hash: UInt64, at point: HashPoint, from member: NodeID, now: Instant, deadline: Instant?
-  ) -> Round? {
+  mutating func recordHash(
+    _ hash: UInt64, at point: HashedLogPosition, from member: NodeID, now: Instant,
+    deadline: Instant?
+  ) -> ComparisonRound? {
     guard let startedAt = round?.startedAt, round?.point == point else { return nil }
     round?.hashes[member] = hash
     if let deadline { round?.deadline = deadline + (now - startedAt) * 3 }
@@ -82,8 +83,9 @@ struct HashCheckState {
 
   /// Returns the response to a request if it is known. Otherwise starts computing it, or drops a
   /// request that cannot be served yet; the sender repeats it. `local` is this member's state.
-  mutating func request(
-    _ point: HashPoint, from member: NodeID, local: HashPoint, keySpace: borrowing KeySpace
+  mutating func requestHash(
+    _ point: HashedLogPosition, from member: NodeID, local: HashedLogPosition,
+    keySpace: borrowing KeySpace
   ) -> UInt64? {
     guard local.index >= point.index, point.index >= firstIndex, !keySpace.isApplying else {
       return nil
@@ -102,15 +104,15 @@ struct HashCheckState {
       }
     } else if let reading = keySpace.startHashKV(through: point.revision) {
       computations.removeAll { $0.requesters == [member] }
-      computations.append(Computation(point: point, requesters: [member], reading: reading))
+      computations.append(HashComputation(point: point, requesters: [member], reading: reading))
     }
     return nil
   }
 
   /// Continues the oldest computation, and returns it once it has finished.
-  mutating func advance(bytesMax: Int) -> Computation? {
+  mutating func continueComputation(bytesMax: Int) -> HashComputation? {
     guard hasWork else { return nil }
-    computations[0].reading.advance(bytesMax: bytesMax)
+    computations[0].reading.hashNextSegments(bytesMax: bytesMax)
     guard computations[0].reading.isFinished else { return nil }
     cached = (computations[0].point, computations[0].hash)
     return computations.removeFirst()

@@ -46,7 +46,7 @@ extension StoreMember {
   public mutating func rewriteFiles(on disk: any Disk) throws(MemberError) {
     precondition(output.isStopped, "files are rewritten only after a stop")
     if keySpace.isApplying, keySpace.damagedSegment == nil {
-      var outcomes = AppliedOutcomes()
+      var outcomes = CommandResults()
       keySpace.continueApplying(
         respondingTo: NodeID(0), header: header, deletedKeysMax: .max, into: &outcomes)
     }

@@ -38,32 +38,34 @@ extension StoreMember {
     }
   }
 
-  private var appliedPoint: HashPoint {
-    HashPoint(index: applied.index, revision: revision, compactRevision: compactRevision)
+  private var appliedPoint: HashedLogPosition {
+    HashedLogPosition(index: applied.index, revision: revision, compactRevision: compactRevision)
   }
 
-  mutating func receiveHashRequest(_ point: HashPoint, from member: NodeID) {
-    let hash = hashCheck.request(point, from: member, local: appliedPoint, keySpace: keySpace)
+  mutating func receiveHashRequest(_ point: HashedLogPosition, from member: NodeID) {
+    let hash = hashCheck.requestHash(point, from: member, local: appliedPoint, keySpace: keySpace)
     if let hash { respond(hash: hash, at: point, to: member) }
   }
 
   mutating func continueHashCheck() {
-    guard let done = hashCheck.advance(bytesMax: configuration.limits.readBytesPerStep / 2) else {
+    guard
+      let done = hashCheck.continueComputation(bytesMax: configuration.limits.readBytesPerStep / 2)
+    else {
       return
     }
     for member in done.requesters { respond(hash: done.hash, at: done.point, to: member) }
   }
 
-  private mutating func respond(hash: UInt64, at point: HashPoint, to member: NodeID) {
+  private mutating func respond(hash: UInt64, at point: HashedLogPosition, to member: NodeID) {
     guard member == configuration.id else {
       return output.send(.hashResponse(point, hash), to: member)
     }
     receive(hash: hash, at: point, from: member)
   }
 
-  mutating func receive(hash: UInt64, at point: HashPoint, from member: NodeID) {
+  mutating func receive(hash: UInt64, at point: HashedLogPosition, from member: NodeID) {
     let deadline = member == configuration.id ? requestDeadline : nil
-    let round = hashCheck.record(
+    let round = hashCheck.recordHash(
       hash, at: point, from: member, now: now.instant, deadline: deadline)
     guard let round, let local = round.hashes[configuration.id] else { return }
     let voters = raft.configuration.voters

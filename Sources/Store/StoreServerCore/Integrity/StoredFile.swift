@@ -7,7 +7,7 @@ public struct StoredFile: Sendable {
   enum Content {
     case segment(SegmentID, EncryptionAtRest)
     case manifest(EncryptionAtRest)
-    case log(WALExtent)
+    case log(DurableWALRange)
     /// The file is updated in place, so only its size is checked.
     case logEnd
   }

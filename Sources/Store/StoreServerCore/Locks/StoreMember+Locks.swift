@@ -23,7 +23,7 @@ extension StoreMember {
     } else if method == .proclaim || method == .resign {
       // A ResignRequest is a ProclaimRequest without the value.
       let request: ProclaimRequest = try RequestValidator.decode(body)
-      guard let leader = request.leader else { return output.end(origin, .leaderKeyMissing) }
+      guard let leader = request.leader else { return output.endCall(origin, .leaderKeyMissing) }
       write =
         method == .proclaim
         ? LockQueue.proclaimTransaction(request.value, as: leader)
@@ -178,7 +178,7 @@ extension StoreMember {
 
   mutating func failLockCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
     guard lockCalls[origin] != nil else { return }
-    output.end(origin, status.forLockService)
+    output.endCall(origin, status.forLockService)
     leaveLockQueue(origin)
   }
 

@@ -49,6 +49,6 @@ extension StoreMember {
     guard let leader else { return }
     var header = header
     header.revision = revision
-    output.stream(LeaderResponse(header: header, kv: leader), to: origin)
+    output.sendStreamMessage(LeaderResponse(header: header, kv: leader), to: origin)
   }
 }

@@ -17,10 +17,10 @@ struct BootstrapCheck {
   func acceptsRaftMessages(from peer: NodeID) -> Bool { !hasEmptyLog || clearedBy.contains(peer) }
 
   /// Ends the check. Later responses are ignored.
-  mutating func finish() { hasEmptyLog = false }
+  mutating func stopChecking() { hasEmptyLog = false }
 
   /// Queries the peers of member `id` that have not responded yet.
-  func query(_ members: [Member], except id: NodeID, into output: inout MemberOutput) {
+  func queryPeers(_ members: [Member], except id: NodeID, into output: inout MemberOutput) {
     for member in members
     where member.id != id.value && !acceptsRaftMessages(from: NodeID(member.id)) {
       output.send(.bootstrapCheck, to: NodeID(member.id))

@@ -9,7 +9,7 @@ struct PeerLiveness {
   /// The peers whose connections broke, and that have sent nothing since.
   private var disconnectedPeers: [NodeID] = []
 
-  mutating func update(_ progress: [PeerProgress], at now: Instant) {
+  mutating func recordActivePeers(_ progress: [PeerProgress], at now: Instant) {
     for peer in progress where peer.isActive { lastActive[peer.id] = now }
   }
 

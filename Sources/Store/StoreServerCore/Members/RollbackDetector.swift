@@ -37,7 +37,7 @@ struct RollbackDetector {
   }
 
   /// `index` is the last index that is committed and durable.
-  func frame(for peer: NodeID, index: LogIndex) -> PeerFrame {
+  func makeWatermarksFrame(for peer: NodeID, index: LogIndex) -> PeerFrame {
     let position = DurableRaftPosition(term: durableTerm, index: index)
     let own = DiskWatermark(incarnation: startup.incarnation, position: position)
     return .watermarks(own, startup: startup, receiver: watermarks[peer] ?? .empty)
@@ -45,7 +45,7 @@ struct RollbackDetector {
 
   /// Records a peer's watermark, or returns the reason to stop if this member's disk is behind
   /// `own`.
-  mutating func receive(
+  mutating func receiveWatermark(
     _ watermark: DiskWatermark, startup peerStartup: DiskWatermark, own: DiskWatermark,
     from peer: NodeID
   ) -> StopReason? {
@@ -57,7 +57,7 @@ struct RollbackDetector {
   }
 
   /// Saves changed watermarks, at most once per `period`.
-  mutating func save(
+  mutating func saveWatermarksIfDue(
     keeping members: [NodeID], at now: Instant, period: Duration, into output: inout MemberOutput
   ) {
     guard watermarks.isChanged, now >= nextWrite else { return }

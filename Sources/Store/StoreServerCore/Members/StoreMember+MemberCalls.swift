@@ -14,9 +14,9 @@ extension StoreMember {
     let change = try decodeChange(requestedBy: method, body)
     let needsURLs = change.action == .add || change.action == .update
     if needsURLs, !MemberURL.areValidPeerURLs(change.member.peerURLs) {
-      return output.end(origin, .invalidMemberURLs)
+      return output.endCall(origin, .invalidMemberURLs)
     }
-    guard isSupportedByAllMembers(change) else { return output.end(origin, .notCapable) }
+    guard isSupportedByAllMembers(change) else { return output.endCall(origin, .notCapable) }
     propose(.memberChange, change.encoded, identity, for: .memberChange(origin, change))
   }
 
@@ -51,7 +51,7 @@ extension StoreMember {
 
   /// Returns the command, with the result of the leader's validation if it is a membership change.
   /// Returns nil if it must not enter the log.
-  func addingMembershipVerdict(_ command: KVCommand) -> KVCommand? {
+  func validatedForProposal(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
       return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
@@ -73,9 +73,9 @@ extension StoreMember {
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
     let target = NodeID(try RequestValidator.decode(body, as: MoveLeaderRequest.self).targetID)
-    guard raft.role == .leader else { return output.end(origin, .notLeader) }
+    guard raft.role == .leader else { return output.endCall(origin, .notLeader) }
     guard raft.configuration.voters.contains(target) else {
-      return output.end(origin, .badLeaderTransferee)
+      return output.endCall(origin, .badLeaderTransferee)
     }
     stepRaft(.transferLeadership(to: target))
     addPendingChange(for: .leader(target), respondingTo: origin)
@@ -97,7 +97,7 @@ extension StoreMember {
         output.reply.buffer.write(response(to: pendingChange.goal))
         output.respond(to: pendingChange.origin, from: start)
       } else if pendingChange.deadline <= now.instant {
-        output.end(pendingChange.origin, .timedOut)
+        output.endCall(pendingChange.origin, .timedOut)
       } else {
         membership.pendingChanges.append(pendingChange)
       }

@@ -8,7 +8,8 @@ extension StoreMember {
   mutating func tickRollbackDetector() {
     let members = membership.memberList.members.map { NodeID($0.id) }
     let period = configuration.limits.watermarkWritePeriod
-    rollbackDetector.save(keeping: members, at: now.instant, period: period, into: &output)
+    rollbackDetector.saveWatermarksIfDue(
+      keeping: members, at: now.instant, period: period, into: &output)
     let (isExchangeDue, isPingDue) = rollbackDetector.tick(period: configuration.electionTicks)
     for peer in members where isExchangeDue && supportsWatermarks(peer) {
       exchangeWatermarks(with: peer)
@@ -20,7 +21,7 @@ extension StoreMember {
   mutating func exchangeWatermarks(with peer: NodeID) {
     guard supportsWatermarks(peer) else { return }
     let index = min(raft.commitIndex, raft.durableIndex)
-    output.send(rollbackDetector.frame(for: peer, index: index), to: peer)
+    output.send(rollbackDetector.makeWatermarksFrame(for: peer, index: index), to: peer)
   }
 
   private func supportsWatermarks(_ peer: NodeID) -> Bool {

@@ -30,7 +30,7 @@ extension StoreMember {
   /// reaches the log, and the alarm is active by the time that the client gets the error.
   mutating func proposePut(
     _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
-    for client: PendingWrites.Client
+    for client: PendingWrites.Requester
   ) throws(KVError) {
     try rejectControllerWriteToNodeKey(identity, kind, body)
     let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes

@@ -31,13 +31,15 @@ public struct AppManifests: Sendable {
   }
 
   /// Returns whether `keelson app new` created the object, and may therefore change it.
-  public static func owns(_ object: JSONValue) -> Bool { object.label(managerLabel) == manager }
+  public static func isManagedObject(_ object: JSONValue) -> Bool {
+    object.label(managerLabel) == manager
+  }
 
-  public var deployment: ObjectAddress { address("apps/v1", "Deployment") }
+  public var deployment: APIObjectReference { address("apps/v1", "Deployment") }
   /// The Rollout, which exists only after the user has set a strategy on the Deployment.
-  public var rollout: ObjectAddress { address("keelson.dev/v1", "Rollout") }
-  public var service: ObjectAddress { address("v1", "Service") }
-  public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
+  public var rollout: APIObjectReference { address("keelson.dev/v1", "Rollout") }
+  public var service: APIObjectReference { address("v1", "Service") }
+  public var ingress: APIObjectReference { address("networking.k8s.io/v1", "Ingress") }
 
   public func applyWrites(image: String) -> [APIWrite] {
     let pod: JSONValue = [
@@ -69,11 +71,11 @@ public struct AppManifests: Sendable {
     ])
   }
 
-  private func address(_ apiVersion: String, _ kind: String) -> ObjectAddress {
-    ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+  private func address(_ apiVersion: String, _ kind: String) -> APIObjectReference {
+    APIObjectReference(apiVersion, kind, namespace: namespace, name: name)
   }
 
-  private func applyWrite(_ address: ObjectAddress, _ spec: JSONValue) -> APIWrite {
+  private func applyWrite(_ address: APIObjectReference, _ spec: JSONValue) -> APIWrite {
     let labels = labels.merging([Self.managerLabel: .string(Self.manager)])
     var metadata: JSONValue = ["labels": labels]
     if let directoryName {

@@ -12,7 +12,7 @@ struct PipelineJobs {
 
   /// Returns the Job that polls the repository. The Job exits when it sees a commit other than
   /// `known`, or after `tries` failures.
-  func watcherJob(known: String?, tries: Int) -> StepJob {
+  func gitPollingJob(known: String?, tries: Int) -> StepJob {
     let variables = [
       "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),
       "POLL_SECONDS": String(pipeline.pollSeconds),
@@ -29,7 +29,7 @@ struct PipelineJobs {
       of: pipeline.buildSpec, directory: build["context"]?.string ?? ".",
       namespace: pipeline.namespace)
     let fetcher = gitContainer(
-      "fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
+      "fetch", script: PipelineScripts.fetch, ["REVISION": gitRevision(of: release)])
     return makeJob("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
@@ -37,7 +37,7 @@ struct PipelineJobs {
   func testJob(_ test: JSONValue, of release: Release) -> StepJob {
     let built = JSONValue.optionalString(release.status.image)
     let fetcher = gitContainer(
-      "fetch", script: PipelineScripts.fetchForTest, ["REVISION": revision(of: release)])
+      "fetch", script: PipelineScripts.fetchForTest, ["REVISION": gitRevision(of: release)])
     let runner = test.merging([
       "name": "test", "image": test["image"] ?? built, "servePort": .null,
       "workingDir": test.at("image").isNull ? .null : .string(StepJob.sourceDirectory),
@@ -51,7 +51,7 @@ struct PipelineJobs {
     return makeJob("test", [fetcher, server, runner])
   }
 
-  func deliveryJob(_ release: Release) -> StepJob {
+  func imageTaggingJob(_ release: Release) -> StepJob {
     let variables = [
       "REPOSITORY": "\(pipeline.namespace)/\(pipeline.name)", "IMAGE": release.status.image ?? "",
       "TAGS": "\(release.name) \(release.status.commit?.id.prefix(12) ?? "")",
@@ -76,7 +76,7 @@ struct PipelineJobs {
   }
 
   /// Once a commit is known, all Jobs use it, even if the branch has moved.
-  private func revision(of release: Release) -> String {
+  private func gitRevision(of release: Release) -> String {
     release.status.commit?.id ?? release.revision ?? pipeline.head
   }
 

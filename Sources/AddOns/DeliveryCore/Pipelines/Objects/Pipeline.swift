@@ -11,7 +11,7 @@ public struct Pipeline: Sendable {
   let name: String
   let namespace: String
 
-  public static let collection = FollowedCollection("keelson.dev/v1", "Pipeline")
+  public static let collection = WatchedCollection("keelson.dev/v1", "Pipeline")
 
   enum Stage: Hashable {
     case build
@@ -36,7 +36,7 @@ public struct Pipeline: Sendable {
     namespace = object.namespace
   }
 
-  var address: ObjectAddress { Self.collection.address(of: name, in: namespace) }
+  var address: APIObjectReference { Self.collection.address(of: name, in: namespace) }
   var spec: JSONValue { object.at("spec") }
 
   /// The Namespace annotation that allows the pipelines of another namespace to run tests in the

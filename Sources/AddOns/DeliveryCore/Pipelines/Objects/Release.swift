@@ -4,10 +4,10 @@ public import KubeClientCore
 /// A Release object, which tracks one commit through a pipeline and is kept afterwards as history.
 public struct Release: Sendable {
   let object: JSONValue
-  public let address: ObjectAddress
+  public let address: APIObjectReference
   public var status: ReleaseStatus
 
-  public static let collection = FollowedCollection("keelson.dev/v1", "Release")
+  public static let collection = WatchedCollection("keelson.dev/v1", "Release")
 
   public init(_ object: JSONValue) {
     self.object = object

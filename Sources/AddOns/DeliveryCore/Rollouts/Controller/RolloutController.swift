@@ -15,8 +15,8 @@ public import ReconcilerKit
 /// A Rollout and its Deployment share the Deployment's key. A Service has its own key, because it
 /// may select the pods of several rollouts.
 public struct RolloutController: Controller, Sendable {
-  public let collections = FollowedCollection.ofRollouts
-  private var replies: [WorkKey: RolloutResponses] = [:]
+  public let collections = WatchedCollection.ofRollouts
+  private var replies: [WorkKey: RolloutAPIResponses] = [:]
 
   public init() {}
 
@@ -25,11 +25,11 @@ public struct RolloutController: Controller, Sendable {
   {
     guard let key = (new ?? old)?.objectKey else { return [] }
     func deploymentWorkKey(_ name: String) -> WorkKey {
-      .object(FollowedCollection.deployments.key(of: name, in: key.namespace))
+      .object(WatchedCollection.deployments.key(of: name, in: key.namespace))
     }
     let versions = [old, new].compactMap(\.self)
     if key.kind == .service {
-      let rollouts = cache.view.objects(FollowedCollection.rollouts.storeKind, in: key.namespace)
+      let rollouts = cache.view.objects(WatchedCollection.rollouts.storeKind, in: key.namespace)
       return [.object(key)]
         + rollouts.filter(RolloutAndDeployment.isInProgress).map { deploymentWorkKey($0.meta.name) }
         + versions.flatMap { RolloutAndDeployment.deploymentNames(selectedBy: $0, in: cache) }.map(
@@ -66,16 +66,17 @@ public struct RolloutController: Controller, Sendable {
     -> ReconcileResult
   {
     var step = ReconcileResult()
-    let rolloutPath = FollowedCollection.rollouts.address(of: key.name, in: key.namespace).path
-    let deploymentPath = FollowedCollection.deployments.address(of: key.name, in: key.namespace)
+    let rolloutPath = WatchedCollection.rollouts.address(of: key.name, in: key.namespace).path
+    let deploymentPath = WatchedCollection.deployments.address(of: key.name, in: key.namespace)
       .path
     if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
-      step.plans[rolloutPath] = RolloutAndDeployment.attachWrites(of: deployment, in: cache)
+      step.plans[rolloutPath] = RolloutAndDeployment.rolloutCreationWrites(
+        of: deployment, in: cache)
     }
     guard let pair = RolloutAndDeployment(named: key.name, in: key.namespace, cache) else {
       return step
     }
-    let replies = replies[.object(key)] ?? RolloutResponses()
+    let replies = replies[.object(key)] ?? RolloutAPIResponses()
     let weights = ServiceWeights(for: pair, in: cache)
     let services = weights.pendingServices[pair.rollout.uid] ?? []
     let blocker = weights.blockers[pair.rollout.uid]
@@ -105,15 +106,15 @@ public struct RolloutController: Controller, Sendable {
   public mutating func handle(
     _ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey
   ) {
-    replies[key, default: RolloutResponses()].responses[query] = response
+    replies[key, default: RolloutAPIResponses()].responses[query] = response
   }
 
-  public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
+  public mutating func writesFinished(for subject: String, of key: WorkKey, failure: APIFailure?) {
     // A server-side apply with an unknown field fails with status 500 and no reason, so it is
     // recognized by its message. Failures other than these are transient.
     let isMisspelled = failure?.description.contains("failed to create typed patch") == true
     if let failure, isMisspelled || [400, 403, 422].contains(failure.status) {
-      replies[key, default: RolloutResponses()].rejections[subject] = failure.description
+      replies[key, default: RolloutAPIResponses()].rejections[subject] = failure.description
     } else {
       replies[key]?.rejections[subject] = nil
     }
@@ -126,22 +127,22 @@ public struct RolloutController: Controller, Sendable {
       .compactMap { RolloutAndDeployment(named: $0.name, in: $0.namespace, cache) }.flatMap(
         \.templateRevertWrites)
     writes += cache.objects(of: .deployments).flatMap {
-      RolloutAndDeployment.detachWrites(of: $0, in: cache)
+      RolloutAndDeployment.rolloutRemovalWrites(of: $0, in: cache)
     }
-    writes += cache.objects(of: .gateJobs).compactMap(ObjectAddress.init).map(APIWrite.delete)
+    writes += cache.objects(of: .gateJobs).compactMap(APIObjectReference.init).map(APIWrite.delete)
     return writes + cache.objects(of: .services).flatMap(ServiceWeights.weightRemovalWrites)
   }
 }
 
 /// The query responses and write rejections that are kept only in memory. After a restart, the
 /// requests are sent again.
-struct RolloutResponses {
+struct RolloutAPIResponses {
   var responses: [APIQuery: Result<Bytes, APIFailure>] = [:]
   /// The reason why the API server rejected writes, by their key in `ReconcileResult.plans`.
   var rejections: [String: String] = [:]
 
-  func responsesStillNeeded(for step: ReconcileResult) -> RolloutResponses? {
-    let retained = RolloutResponses(
+  func responsesStillNeeded(for step: ReconcileResult) -> RolloutAPIResponses? {
+    let retained = RolloutAPIResponses(
       responses: responses.filter { step.queries.contains($0.key) },
       rejections: rejections.filter { step.plans[$0.key] != nil })
     return retained.responses.isEmpty && retained.rejections.isEmpty ? nil : retained

@@ -25,15 +25,15 @@ struct RolloutGateChecks {
   private static let queryTimeout = Duration.seconds(4)
 
   init(
-    for pair: RolloutAndDeployment, in cache: ControllerCache, replies: RolloutResponses,
+    for pair: RolloutAndDeployment, in cache: ControllerCache, replies: RolloutAPIResponses,
     now: WallTime
   ) {
     rollout = pair.rollout
     unclaimedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
-    defer { removeUnclaimedJobs(during: pair.progress?.attempt) }
+    defer { removeUnusedJobs(during: pair.progress?.attempt) }
     guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
     else { return }
-    let names = Placeholders(
+    let names = PlaceholderValues(
       canary: workload.replicaSetName(of: attempt.candidate),
       stable: workload.replicaSetName(of: progress.stable), namespace: rollout.namespace)
     for (name, run) in attempt.pendingRuns where run.due <= now {
@@ -46,7 +46,7 @@ struct RolloutGateChecks {
       case .job(let spec):
         let job = makeJob(
           names.substitute(within: spec), of: attempt, within: workload.progressDeadline)
-        measurements[name] = measure(name, by: job, replies: replies)
+        measurements[name] = runMeasurementJob(name, by: job, replies: replies)
       }
     }
   }
@@ -68,7 +68,9 @@ struct RolloutGateChecks {
   }
 
   /// Starts the Job unless it exists, and returns its outcome once it has one.
-  private mutating func measure(_ measurement: String, by job: JSONValue, replies: RolloutResponses)
+  private mutating func runMeasurementJob(
+    _ measurement: String, by job: JSONValue, replies: RolloutAPIResponses
+  )
     -> GateMeasurement?
   {
     // Shorten the name to fit the limit of 63 characters. The UID prefix keeps shortened names
@@ -78,7 +80,7 @@ struct RolloutGateChecks {
     if let index = unclaimedJobs.firstIndex(where: { $0.name == name }) {
       return Self.outcome(of: unclaimedJobs.remove(at: index))
     }
-    let address = FollowedCollection.gateJobs.address(of: name, in: rollout.namespace)
+    let address = WatchedCollection.gateJobs.address(of: name, in: rollout.namespace)
     plans[address.path] = [.create(address, job)]
     return replies.rejections[address.path].map { .bad("the API server rejected the Job: \($0)") }
   }
@@ -93,13 +95,13 @@ struct RolloutGateChecks {
 
   /// Deletes the Jobs that no analysis check needs. A finished Job is retained for its log until
   /// the next rollout attempt.
-  private mutating func removeUnclaimedJobs(during attempt: RolloutAttempt?) {
+  private mutating func removeUnusedJobs(during attempt: RolloutAttempt?) {
     for job in unclaimedJobs where !job.isBeingDeleted {
       let label = job.label(Self.attemptLabel)
       guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
         continue
       }
-      let address = FollowedCollection.gateJobs.address(like: job)
+      let address = WatchedCollection.gateJobs.address(like: job)
       plans[address.path] = [.delete(address)]
     }
   }

@@ -19,27 +19,30 @@ struct RolloutStatusUpdate {
     self.blocker = blocker
     self.now = now
     request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutRequest.init)
-    guard let workload = pair.workload, var next = Self.resumedProgress(pair.progress, in: workload)
+    guard let workload = pair.workload,
+      var next = Self.storedOrNewProgress(pair.progress, in: workload)
     else {
       request = nil
       return
     }
     next.attempt?.record(measurements, at: now)
-    next.advance(workload, now: now)
+    next.updateProgress(workload, now: now)
     // Delay an undo request until the Deployment has the desired version's template, so that it is
     // clear which template to revert.
     if request != .undo || workload.target == next.desiredVersion,
       let pendingRequest = request.take()
     {
       next.apply(pendingRequest, in: workload, now: now)
-      next.advance(workload, now: now)
+      next.updateProgress(workload, now: now)
     }
     progress = next
   }
 
   /// Returns the stored progress, or new progress if the stable version no longer exists, for
   /// example after the add-on was disabled.
-  private static func resumedProgress(_ stored: RolloutProgress?, in workload: RolloutTarget)
+  private static func storedOrNewProgress(
+    _ stored: RolloutProgress?, in workload: RolloutWorkloadState
+  )
     -> RolloutProgress?
   {
     guard let target = workload.target else { return stored }
@@ -61,7 +64,7 @@ struct RolloutStatusUpdate {
   var writes: [APIWrite] {
     let (old, new, summary) = (pair.rollout["status"], status, summary)
     guard old != new else { return [] }
-    let address = FollowedCollection.rollouts.address(like: pair.rollout)
+    let address = WatchedCollection.rollouts.address(like: pair.rollout)
     let write = APIWrite.replaceStatus(address, new, observed: pair.rollout)
     guard old?["message"] != new["message"], progress != pair.progress || summary.phase == .degraded
     else { return [write] }

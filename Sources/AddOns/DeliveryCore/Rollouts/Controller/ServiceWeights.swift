@@ -41,8 +41,8 @@ struct ServiceWeights {
   /// Returns the write that removes this controller's weights from a Service, if it has any.
   static func weightRemovalWrites(from service: JSONValue) -> [APIWrite] {
     let weights = service.annotation(TrafficWeights.annotation).flatMap(TrafficWeights.init)
-    guard weights?.label == RolloutTarget.hashLabel else { return [] }
-    return FollowedCollection.services.annotationWrites(service, TrafficWeights.annotation, nil)
+    guard weights?.label == RolloutWorkloadState.hashLabel else { return [] }
+    return WatchedCollection.services.annotationWrites(service, TrafficWeights.annotation, nil)
   }
 
   /// Checks that the preview Service selects the pods. With a misspelled name, the real preview
@@ -60,7 +60,7 @@ struct ServiceWeights {
 
   private mutating func updateWeights(_ service: JSONValue, for pairs: [RolloutAndDeployment]) {
     let current = service.annotation(TrafficWeights.annotation)
-    if let current, TrafficWeights(current)?.label != RolloutTarget.hashLabel {
+    if let current, TrafficWeights(current)?.label != RolloutWorkloadState.hashLabel {
       for pair in pairs where pair.progress?.attempt != nil {
         blockers[pair.rollout.uid] =
           "Service \(service.name) has manually set traffic weights; "
@@ -68,13 +68,14 @@ struct ServiceWeights {
       }
       return
     }
-    var desired = TrafficWeights(label: RolloutTarget.hashLabel, byGroup: [:])
+    var desired = TrafficWeights(label: RolloutWorkloadState.hashLabel, byGroup: [:])
     for pair in pairs {
       guard let progress = pair.progress, let workload = pair.workload else { continue }
-      desired.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
+      desired.byGroup.merge(
+        progress.trafficWeights(at: service.name, in: workload), uniquingKeysWith: max)
     }
     let text = pairs.isEmpty ? nil : desired.description
-    let services = FollowedCollection.services
+    let services = WatchedCollection.services
     for write in services.annotationWrites(service, TrafficWeights.annotation, text) {
       plans[write.path] = [write]
       let key = services.key(of: service.name, in: service.namespace)

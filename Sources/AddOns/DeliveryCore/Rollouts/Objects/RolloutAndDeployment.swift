@@ -15,7 +15,7 @@ struct RolloutAndDeployment {
   /// progress, so that a crash cannot lose the reason for an action.
   let progress: RolloutProgress?
   /// The Deployment's state, or nil while there is no Deployment that the Rollout can control.
-  private(set) var workload: RolloutTarget?
+  private(set) var workload: RolloutWorkloadState?
 
   /// The Deployment annotation with the generation of the Rollout from which it was generated.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
@@ -28,7 +28,7 @@ struct RolloutAndDeployment {
     deployment = cache.object(of: .deployments, named: name, in: namespace)
     progress = rollout["status"].flatMap(RolloutProgress.init(status:))
     guard let deployment, blocker == nil else { return }
-    workload = RolloutTarget(
+    workload = RolloutWorkloadState(
       deployment, sets: cache.objects(of: .replicaSets, controlledBy: deployment))
     if isDeploymentStale { workload?.target = nil }
   }
@@ -63,9 +63,11 @@ struct RolloutAndDeployment {
 
   /// Returns the writes that create the Rollout of an annotated Deployment, or detach a Deployment
   /// whose annotation was removed.
-  static func attachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
+  static func rolloutCreationWrites(of deployment: JSONValue, in cache: ControllerCache)
+    -> [APIWrite]
+  {
     guard deployment.annotation(ReplicaOverride.strategyAnnotation) != nil else {
-      return detachWrites(of: deployment, in: cache)
+      return rolloutRemovalWrites(of: deployment, in: cache)
     }
     guard rollout(of: deployment, in: cache) == nil, !deployment.isBeingDeleted,
       deployment.controllerUID == nil || deployment.annotation(generationAnnotation) == nil
@@ -74,14 +76,16 @@ struct RolloutAndDeployment {
       "apiVersion": "apps/v1", "kind": "Deployment", "name": .string(deployment.name),
     ]
     let fields = deployment.ownerMetadata.merging(["spec": ["workloadRef": reference]])
-    return [.create(FollowedCollection.rollouts.address(like: deployment), fields)]
+    return [.create(WatchedCollection.rollouts.address(like: deployment), fields)]
   }
 
-  static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
-    let writes = FollowedCollection.deployments.annotationWrites(
+  static func rolloutRemovalWrites(of deployment: JSONValue, in cache: ControllerCache)
+    -> [APIWrite]
+  {
+    let writes = WatchedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, nil)
     guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
-    return [.delete(FollowedCollection.rollouts.address(like: deployment))] + writes
+    return [.delete(WatchedCollection.rollouts.address(like: deployment))] + writes
   }
 
   private static func rollout(of deployment: JSONValue, in cache: ControllerCache) -> JSONValue? {
@@ -99,7 +103,7 @@ struct RolloutAndDeployment {
       "metadata": ["ownerReferences": rollout.asOwner, "annotations": annotations],
       "spec": spec.merging(["strategy": .null, "workloadRef": .null]),
     ]
-    let address = FollowedCollection.deployments.address(like: rollout)
+    let address = WatchedCollection.deployments.address(like: rollout)
     return [.apply(address, fields, manager: "keelson-rollouts")]
   }
 
@@ -110,8 +114,8 @@ struct RolloutAndDeployment {
       target == progress.rolledBack, let template = workload?[progress.desiredVersion]?.template
     else { return [] }
     return [
-      FollowedCollection.rollouts.templateWrite(of: rollout, to: template),
-      FollowedCollection.deployments.templateWrite(of: deployment, to: template),
+      WatchedCollection.rollouts.podTemplateWrite(of: rollout, to: template),
+      WatchedCollection.deployments.podTemplateWrite(of: deployment, to: template),
     ].compactMap(\.self)
   }
 
@@ -131,7 +135,7 @@ struct RolloutAndDeployment {
       guard let target = workload.target else { return [] }
       (replicaOverride.rejected, isNeeded) = (target, target != progress.stable)
     }
-    return FollowedCollection.deployments.annotationWrites(
+    return WatchedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, isNeeded ? replicaOverride.text : nil)
   }
 }

@@ -17,8 +17,8 @@ struct RolloutAttempt: Hashable {
   var waitingSince: WallTime?
   /// The time at which the step started, or nil until it has its pods.
   var stepStartTime: WallTime?
-  var stepRuns: [GateRun] = []
-  var backgroundRuns: [GateRun] = []
+  var stepRuns: [GateProgress] = []
+  var backgroundRuns: [GateProgress] = []
 
   enum Outcome: Hashable {
     case inProgress
@@ -32,7 +32,7 @@ struct RolloutAttempt: Hashable {
   var isAtPause: Bool { if case .pause = step { stepStartTime != nil } else { false } }
 
   /// The analysis checks that still need measurements, each with a unique name for the next one.
-  var pendingRuns: [(name: String, run: GateRun)] {
+  var pendingRuns: [(name: String, run: GateProgress)] {
     let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
     let ofBackground = backgroundRuns.enumerated().filter { _, run in
       if case .job = run.gate.check { !run.hasPassed } else { true }
@@ -44,12 +44,12 @@ struct RolloutAttempt: Hashable {
   /// A name that is unique among the attempts of the Deployment.
   var name: String { String(startTime.milliseconds, radix: 36) }
 
-  private func measurementName(of run: GateRun, at position: String) -> String {
+  private func measurementName(of run: GateProgress, at position: String) -> String {
     "\(name)-\(position)-\(run.passes + run.failures)"
   }
 
   /// Returns the times at which the attempt can advance without any other event.
-  func deadlines(for workload: RolloutTarget) -> [WallTime] {
+  func deadlines(for workload: RolloutWorkloadState) -> [WallTime] {
     var end = waitingSince?.adding(workload.progressDeadline)
     if case .pause(let time?) = step, let stepStartTime { end = stepStartTime.adding(time) }
     return pendingRuns.map(\.run.due) + [end].compactMap(\.self)
@@ -70,7 +70,7 @@ struct RolloutAttempt: Hashable {
   }
 
   /// Advances through as many steps of the rollout strategy as possible.
-  mutating func advance(_ workload: RolloutTarget, now: WallTime) -> Outcome {
+  mutating func runStrategySteps(_ workload: RolloutWorkloadState, now: WallTime) -> Outcome {
     if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
       return .failed("gate \(run.gate.name) failed: \(run.lastResult)")
     }
@@ -109,7 +109,7 @@ struct RolloutAttempt: Hashable {
     (waitingSince, stepStartTime) = (nil, now)
     switch step {
     case .weight(let percent): weight = percent
-    case .analysis(let gates): stepRuns = GateRun.initialRuns(gates, at: now)
+    case .analysis(let gates): stepRuns = GateProgress.initialProgress(gates, at: now)
     case .pause, .awaitBackgroundGates: break
     }
     // Start the background gates only once the canary gets traffic, because missing data would
@@ -117,7 +117,7 @@ struct RolloutAttempt: Hashable {
     if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
       weight > 0 || step == .awaitBackgroundGates
     {
-      backgroundRuns = GateRun.initialRuns(strategy.background, at: now)
+      backgroundRuns = GateProgress.initialProgress(strategy.background, at: now)
     }
   }
 

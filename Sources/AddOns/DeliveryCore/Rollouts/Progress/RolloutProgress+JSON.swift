@@ -36,9 +36,9 @@ extension RolloutAttempt {
       candidate: candidate, strategy: strategy, startTime: start, index: index, weight: weight,
       waitingSince: json["waitingSince"]?.time, stepStartTime: json["stepStartTime"]?.time)
     backgroundRuns = zip(strategy.background, json["backgroundGates"]?.array ?? [])
-      .map { GateRun($0, $1) }
+      .map { GateProgress($0, $1) }
     if case .analysis(let gates) = step {
-      stepRuns = zip(gates, json["stepGates"]?.array ?? []).map { GateRun($0, $1) }
+      stepRuns = zip(gates, json["stepGates"]?.array ?? []).map { GateProgress($0, $1) }
     }
   }
 
@@ -54,7 +54,7 @@ extension RolloutAttempt {
   }
 }
 
-extension GateRun {
+extension GateProgress {
   fileprivate init(_ gate: RolloutGate, _ json: JSONValue) {
     self.init(
       gate: gate, due: json["due"]?.time ?? WallTime(milliseconds: 0),

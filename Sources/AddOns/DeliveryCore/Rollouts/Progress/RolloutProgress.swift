@@ -37,13 +37,13 @@ struct RolloutProgress: Hashable {
 
   /// Returns whether only the stable version has pods, so that neither weights nor sizes are
   /// needed.
-  func hasOnlyStablePods(in workload: RolloutTarget) -> Bool {
+  func hasOnlyStablePods(in workload: RolloutWorkloadState) -> Bool {
     attempt == nil && rolledBack == nil && standbyEnd == nil
       && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }
   }
 
   /// Returns the weight of each version that has pods or may get some, at the named Service.
-  func weights(at service: String, in workload: RolloutTarget) -> [String: UInt8] {
+  func trafficWeights(at service: String, in workload: RolloutWorkloadState) -> [String: UInt8] {
     var weights: [String: UInt8] = [:]
     for set in workload.sets where set.hasPods { weights[set.hash] = 0 }
     let share = attempt.map { $0.strategy.previewService == service ? 100 : $0.weight } ?? 0
@@ -55,14 +55,14 @@ struct RolloutProgress: Hashable {
   // MARK: - Advancing
 
   /// Updates the state from the Deployment's template, the analysis checks and the time.
-  mutating func advance(_ workload: RolloutTarget, now: WallTime) {
+  mutating func updateProgress(_ workload: RolloutWorkloadState, now: WallTime) {
     if let version = failed, workload[version] == nil { failed = nil }
     if let end = standbyEnd, end <= now { standbyEnd = nil }
     if let target = workload.target, target != rolledBack {
       rolledBack = nil
       if target != desiredVersion { switchVersion(to: target, in: workload, now: now) }
     }
-    switch attempt?.advance(workload, now: now) {
+    switch attempt?.runStrategySteps(workload, now: now) {
     case nil, .inProgress: break
     case .failed(let reason): rollBack(because: reason, in: workload)
     case .succeeded:
@@ -71,7 +71,7 @@ struct RolloutProgress: Hashable {
     }
   }
 
-  mutating func apply(_ request: RolloutRequest, in workload: RolloutTarget, now: WallTime) {
+  mutating func apply(_ request: RolloutRequest, in workload: RolloutWorkloadState, now: WallTime) {
     switch request {
     case .promote:
       attempt?.endPause()
@@ -91,8 +91,9 @@ struct RolloutProgress: Hashable {
     }
   }
 
-  private mutating func switchVersion(to version: String, in workload: RolloutTarget, now: WallTime)
-  {
+  private mutating func switchVersion(
+    to version: String, in workload: RolloutWorkloadState, now: WallTime
+  ) {
     (attempt, failure, failed) = (nil, nil, nil)
     guard version != stable, case .success(let strategy) = workload.strategy else { return }
     attempt = RolloutAttempt(candidate: version, strategy: strategy, startTime: now)
@@ -103,7 +104,7 @@ struct RolloutProgress: Hashable {
     if isOnStandby || workload[stable]?.available == 0 { attempt?.skipToEnd() }
   }
 
-  private mutating func rollBack(because reason: String, in workload: RolloutTarget) {
+  private mutating func rollBack(because reason: String, in workload: RolloutWorkloadState) {
     guard let candidate = attempt.take()?.candidate else { return }
     (rolledBack, failed) = (candidate, candidate)
     failure = "\(workload.replicaSetName(of: candidate)) was rolled back: \(reason)"

@@ -39,7 +39,7 @@ public struct RolloutSummary: Hashable, Sendable {
 }
 
 extension RolloutProgress {
-  func summary(in workload: RolloutTarget) -> RolloutSummary {
+  func summary(in workload: RolloutWorkloadState) -> RolloutSummary {
     if let attempt { return attempt.summary(in: workload) }
     let name = workload.replicaSetName(of: stable)
     if rolledBack != nil { return .init(.progressing, failure ?? "rolling back to \(name)") }
@@ -63,7 +63,7 @@ extension RolloutProgress {
 }
 
 extension RolloutAttempt {
-  fileprivate func summary(in workload: RolloutTarget) -> RolloutSummary {
+  fileprivate func summary(in workload: RolloutWorkloadState) -> RolloutSummary {
     let position = "step \(index + 1) of \(strategy.steps.count)"
     let head =
       "\(position): \(workload.replicaSetName(of: candidate)) has \(weight)% of traffic; waiting"

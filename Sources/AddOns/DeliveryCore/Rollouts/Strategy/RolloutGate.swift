@@ -49,7 +49,7 @@ struct RolloutGate: Hashable {
         shared + ["successCondition", "interval", "count", "failureLimit"])
       try provider["prometheus"].rejectUnknownMembers(["query"])
       let query = provider["prometheus"]["query"]
-      guard try !Placeholders().substitute(query.readString()).contains("{{") else {
+      guard try !PlaceholderValues().substitute(query.readString()).contains("{{") else {
         throw query.error(
           "the query has an unknown {{...}} placeholder; "
             + "use {{canary}}, {{stable}} or {{namespace}}")
@@ -66,7 +66,7 @@ struct RolloutGate: Hashable {
 }
 
 /// The values of the `{{ }}` placeholders that the query or Job of an analysis check may use.
-struct Placeholders {
+struct PlaceholderValues {
   /// The ReplicaSet names, which are also the prefixes of their pods' names.
   var canary = ""
   var stable = ""

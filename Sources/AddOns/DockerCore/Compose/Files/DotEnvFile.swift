@@ -10,7 +10,7 @@ struct DotEnvFile {
   init(_ bytes: Bytes, name: String) throws(ComposeFinding) {
     self.name = name
     do {
-      rest = try YAMLEncoding.convertToUTF8(Self.withReadableComments(bytes)).text.replacing(
+      rest = try YAMLEncoding.convertToUTF8(Self.repairingUTF8InComments(bytes)).text.replacing(
         bytes: "\r\n", with: "\n")[...]
     } catch {
       throw ComposeFinding(at: "\(name):\(error.position.line)", error.reason.text)
@@ -18,7 +18,7 @@ struct DotEnvFile {
   }
 
   /// Replaces invalid UTF-8 in comment lines, because editors often save comments as Latin-1.
-  private static func withReadableComments(_ bytes: Bytes) -> Bytes {
+  private static func repairingUTF8InComments(_ bytes: Bytes) -> Bytes {
     guard !bytes.array.contains(0) else { return bytes }
     let lines = bytes.array.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
       .map { line in

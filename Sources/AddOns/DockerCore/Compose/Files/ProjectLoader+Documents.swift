@@ -27,7 +27,7 @@ extension ProjectLoader {
     }
     merged = merged.withoutResets
     for service in merged["services"]?.members ?? [] {
-      merged["services"]?[service.name] = try completeService(service, base: base)
+      merged["services"]?[service.name] = try resolveEnvironmentAndPaths(service, base: base)
     }
     return merged
   }
@@ -141,7 +141,7 @@ extension ProjectLoader {
 
   /// Completes a service with the values from its `env_file`s, the caller's environment and its
   /// base directory.
-  private mutating func completeService(_ written: ComposeField, base: String)
+  private mutating func resolveEnvironmentAndPaths(_ written: ComposeField, base: String)
     throws(ComposeFinding) -> ComposeField
   {
     var service = written

@@ -3,7 +3,7 @@ public import JSON
 
 /// Changes that command-line flags make to a loaded document.
 extension ProjectLoader {
-  public func overriding(
+  public func overridingServices(
     _ document: ComposeField, with settings: JSONValue, where selects: (ComposeField) -> Bool
   ) throws(ComposeFinding) -> ComposeField {
     let members = (document["services"]?.members ?? []).filter(selects).map {

@@ -58,20 +58,20 @@ public struct ProjectLoader {
 
   /// Returns the services and volumes that the files declare. As with Docker, a project name
   /// without a file selects the whole project, and the result is nil.
-  public mutating func declarations() throws(ComposeFinding) -> DeclaredNames? {
+  public mutating func loadDeclaredNames() throws(ComposeFinding) -> DeclaredServicesAndVolumes? {
     if name != nil, files.isEmpty, projectDirectory == nil, variables.values["COMPOSE_FILE"] == nil
     {
       return nil
     }
     do {
       let document = try load()
-      return try DeclaredNames(document, profiles: profiles)
+      return try DeclaredServicesAndVolumes(document, profiles: profiles)
     } catch {
       // Fall back to the unresolved files, so that a project can be removed even if a required
       // variable or an `env_file` is missing.
       var documents: [ComposeField] = []
       for path in try locateProject().paths { documents.append(try parse(path)) }
-      return DeclaredNames(unresolved: documents)
+      return DeclaredServicesAndVolumes(unresolved: documents)
     }
   }
 

@@ -198,7 +198,7 @@ public struct Service: Sendable {
     for entry in try field["devices"]?.list() ?? [] {
       let path = try entry.requiredMember("source").text()
       let access = try entry["permissions"]?.text() ?? "rwm"
-      guard path.hasPrefix(bytes: "/dev"), ContainerControl.isDeviceAccess(access) else {
+      guard path.hasPrefix(bytes: "/dev"), DockerCompatibility.isDeviceAccess(access) else {
         throw entry.unexpectedValueError("a path in /dev, and permissions such as rwm")
       }
       var mount = Mount(

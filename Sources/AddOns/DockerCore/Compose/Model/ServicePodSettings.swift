@@ -126,7 +126,7 @@ struct ServicePodSettings {
     container.securityContext = .init(value: .omittingEmpty(context.value))
     let groups = try service["group_add"]?.stringList() ?? []
     let names = groups.filter { Int($0) == nil }.joined(separator: ",")
-    if !names.isEmpty { annotations[ContainerControl.groupsAnnotation] = names }
+    if !names.isEmpty { annotations[DockerCompatibility.groupsAnnotation] = names }
     pod.json["securityContext"] = .omittingEmpty([
       "supplementalGroups": .array(groups.compactMap { Int($0) }.map { .integer($0) }),
       "sysctls": .nameValueList(try service["sysctls"]?.dictionary() ?? [:]),

@@ -4,7 +4,7 @@ import Objects
 
 /// The Linux namespaces that a service shares with the host or with other services.
 struct SharedNamespaces {
-  typealias Kind = ContainerControl.Namespace
+  typealias Kind = DockerCompatibility.Namespace
 
   private(set) var ofHost: Set<Kind> = []
   /// For each namespace that this service joins, the name of the service that owns it.
@@ -49,12 +49,12 @@ struct SharedNamespaces {
   }
 
   func annotations(of service: String) -> [String: String] {
-    var annotations = isJoined ? [ContainerControl.sharedNameAnnotation: service] : [:]
+    var annotations = isJoined ? [DockerCompatibility.sharedNameAnnotation: service] : [:]
     for (kind, owner) in owners { annotations[kind.annotation] = KubernetesNames.dnsLabel(owner) }
     return annotations
   }
 }
 
-extension ContainerControl.Namespace {
+extension DockerCompatibility.Namespace {
   var key: String { self == .network ? "network_mode" : rawValue }
 }

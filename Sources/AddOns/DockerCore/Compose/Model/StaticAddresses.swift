@@ -42,8 +42,8 @@ struct StaticAddresses {
   var annotations: [String: String] {
     guard !requests.isEmpty else { return [:] }
     return [
-      ContainerControl.privateAddressesAnnotation: requests.joined(separator: " "),
-      ContainerControl.reservedAddressesAnnotation: reserved.sorted().joined(separator: " "),
+      DockerCompatibility.privateAddressesAnnotation: requests.joined(separator: " "),
+      DockerCompatibility.reservedAddressesAnnotation: reserved.sorted().joined(separator: " "),
     ]
   }
 

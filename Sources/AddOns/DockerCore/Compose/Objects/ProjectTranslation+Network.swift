@@ -32,7 +32,8 @@ extension ProjectTranslation {
       guard let name = KubernetesNames.serviceName(forHost: host), !usedNames.contains(name) else {
         return .none
       }
-      let selector: JSONValue = indexLabel(of: service).map { [$0: .optionalString(index)] } ?? [:]
+      let selector: JSONValue =
+        podIndexLabel(of: service).map { [$0: .optionalString(index)] } ?? [:]
       return general.merging(["metadata": ["name": .string(name)], "spec": ["selector": selector]])
     }
   }

@@ -63,7 +63,7 @@ extension ProjectTranslation {
 
   /// Returns the label that holds the index of each of the service's pods, or nil if the pods are
   /// not indexed.
-  func indexLabel(of service: Service) -> String? {
+  func podIndexLabel(of service: Service) -> String? {
     if project.isJob(service) {
       return service.replicas > 1 ? "batch.kubernetes.io/job-completion-index" : nil
     }
@@ -73,18 +73,18 @@ extension ProjectTranslation {
   /// Returns the workload with the settings that `exec`, `run` and `stop` need. These settings do
   /// not affect the workload's version label, so that adding them does not replace containers that
   /// an earlier Keelson release started.
-  public func workloadWithControlSettings(of service: Service, filesName: String) -> JSONValue {
+  public func workloadWithExecAndStopSettings(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
-    var variables = [ContainerControl.anyUserVariable: "1"]
-    if service.awaitsAttach { variables[ContainerControl.awaitAttachVariable] = "1" }
+    var variables = [DockerCompatibility.anyUserVariable: "1"]
+    if service.awaitsAttach { variables[DockerCompatibility.awaitAttachVariable] = "1" }
     let changed = container.merging([
       "env": .array(container.at("env").elements + JSONValue.nameValueList(variables).elements),
       "stdinOnce": .trueOrNull(service.awaitsAttach),
     ])
     var template: JSONValue = ["spec": ["containers": [changed]]]
     if node?.supportsContainerOptions == true {
-      let annotations: JSONValue = [ContainerControl.keepFilesAnnotation: .string(filesName)]
+      let annotations: JSONValue = [DockerCompatibility.keepFilesAnnotation: .string(filesName)]
       template = template.merging(["metadata": ["annotations": annotations]])
     }
     return workload.merging([
@@ -97,7 +97,7 @@ extension ProjectTranslation {
 
   private func environment(of service: Service) -> JSONValue {
     let variables = JSONValue.nameValueList(service.environment.mapValues(Self.escapingVariables))
-    guard service.isIndexed, let label = indexLabel(of: service) else { return variables }
+    guard service.isIndexed, let label = podIndexLabel(of: service) else { return variables }
     let index: JSONValue = [
       "name": .string(ServicePodVolumes.indexVariable),
       "valueFrom": ["fieldRef": ["fieldPath": .string("metadata.labels['\(label)']")]],

@@ -8,7 +8,7 @@ public struct ProjectTranslation: Sendable {
   public var namespace: String
   public var files: [FileObjectReference: Bytes] = [:]
   /// The node for all pods. It has the files of bind mounts and publishes the ports.
-  public var node: HostNode?
+  public var node: ComposeProjectNode?
   public var volumeSize = "10Gi"
   /// Whether new local volumes can grow beyond `volumeSize`, as Docker's volumes can.
   public var hasUnlimitedVolumes = false
@@ -29,7 +29,7 @@ public struct ProjectTranslation: Sendable {
   public var namespaceObject: JSONValue {
     var labels = projectLabels
     if project.services.contains(where: \.needsSharing) { labels[ComposeMetadata.sharing] = "true" }
-    return ObjectAddress("v1", "Namespace", name: namespace)
+    return APIObjectReference("v1", "Namespace", name: namespace)
       .makeObject(["metadata": ["labels": .dictionary(labels)]])
   }
 
@@ -131,7 +131,7 @@ public struct ProjectTranslation: Sendable {
     _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],
     _ fields: JSONValue
   ) -> JSONValue {
-    ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+    APIObjectReference(apiVersion, kind, namespace: namespace, name: name)
       .makeObject(["metadata": ["labels": .dictionary(labels)]]).merging(fields)
   }
 }

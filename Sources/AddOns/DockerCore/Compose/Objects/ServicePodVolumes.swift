@@ -21,7 +21,7 @@ struct ServicePodVolumes {
         subpath = "0" + suffix
       }
       let device = mount.deviceAccess.map {
-        "\(ContainerControl.deviceVolumePrefix)\($0)-\(KubernetesNames.shortChecksum(mount.target))"
+        "\(DockerCompatibility.deviceVolumePrefix)\($0)-\(KubernetesNames.shortChecksum(mount.target))"
       }
       addVolume(
         Self.volumeSource(mount.source),

@@ -5,8 +5,8 @@ public import KubeClientCore
 public struct BuiltImages: Sendable {
   private var references: JSONObject
 
-  public static func configMapAddress(in project: String) -> ObjectAddress {
-    ObjectAddress("v1", "ConfigMap", namespace: project, name: "compose.images")
+  public static func configMapAddress(in project: String) -> APIObjectReference {
+    APIObjectReference("v1", "ConfigMap", namespace: project, name: "compose.images")
   }
 
   public init(stored: JSONValue?) { references = stored?["data"]?.object ?? JSONObject() }
@@ -25,7 +25,7 @@ public struct BuiltImages: Sendable {
   }
 
   /// Assigns the built images to their services, and to other services with the same `image`.
-  public func assign(to project: inout Project) {
+  public func assignImages(to project: inout Project) {
     // The service that builds an image need not be among those that the command selects.
     let unselected = (project.document["services"]?.members ?? [])
       .filter { $0["build"] != nil && project.service(named: $0.name) == nil }

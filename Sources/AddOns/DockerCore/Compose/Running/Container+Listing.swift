@@ -44,7 +44,7 @@ extension Container {
     guard isRunning, spec.readinessProbe != nil else { return "" }
     if state == .running(isReady: true) { return "healthy" }
     let age = Duration.milliseconds(now.milliseconds - (startTime ?? now).milliseconds)
-    return age < ServiceWaitTarget(.healthy, of: workload).failureLimit?.time ?? .zero
+    return age < ServiceWaitCondition(.healthy, of: workload).failureLimit?.time ?? .zero
       ? "starting" : "unhealthy"
   }
 

@@ -14,7 +14,7 @@ public struct Container: Hashable, Sendable {
   public let isFinished: Bool
   public let isTerminating: Bool
   let version: String?
-  /// Whether the pod has `ContainerControl.stopAnnotation`.
+  /// Whether the pod has `DockerCompatibility.stopAnnotation`.
   public let isSuspended: Bool
   /// Whether the container has failed repeatedly, and the node is waiting to restart it.
   let isBackingOff: Bool
@@ -48,7 +48,7 @@ public struct Container: Hashable, Sendable {
     isFinished = ["Succeeded", "Failed"].contains(status.phase)
     restarts = Int(own.restartCount)
     state = Self.parseState(of: own, in: status)
-    isSuspended = object.annotation(ContainerControl.stopAnnotation) != nil
+    isSuspended = object.annotation(DockerCompatibility.stopAnnotation) != nil
     deletionCost = object.annotation(ComposeMetadata.deletionCost).flatMap { Int($0) }
     isBackingOff = own.state.waiting?.reason == "CrashLoopBackOff"
     (imageID, startTime, hostAddress) = (own.imageID, own.state.running?.startedAt, status.hostIP)
@@ -74,7 +74,7 @@ public struct Container: Hashable, Sendable {
     let reason = messageOrReason(message, cause)
     let isPermanent =
       permanentReasons.contains(cause)
-      || reason.contains(bytes: ContainerControl.privateSubnetConflict)
+      || reason.contains(bytes: DockerCompatibility.privateSubnetConflict)
     return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 
@@ -87,7 +87,7 @@ public struct Container: Hashable, Sendable {
   public var isRunning: Bool { if case .running = state { true } else { false } }
 
   public var allowsAnyUser: Bool {
-    spec.env.contains { $0.name == ContainerControl.anyUserVariable }
+    spec.env.contains { $0.name == DockerCompatibility.anyUserVariable }
   }
 
   public var exitCode: Int? { if case .exited(let code) = state { code } else { nil } }

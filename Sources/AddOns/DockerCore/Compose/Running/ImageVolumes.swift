@@ -37,7 +37,7 @@ public struct ImageVolumes: Sendable {
     var services: [Service] = []
     for service in translation.project.services where service.replicas > 0 {
       if let report = InspectedImageSettings(workload: workload(of: service)),
-        keepsRunning(try applyingImageSettings(report, in: service))
+        willKeepRunningPod(try applyingImageSettings(report, in: service))
       {
         continue
       }
@@ -49,7 +49,7 @@ public struct ImageVolumes: Sendable {
   /// Returns the pod that inspects the service's image.
   public func inspectionPod(for service: Service, pulls: Bool = false) -> JSONValue {
     let container = JSONValue.omittingEmpty([
-      "env": .nameValueList([ContainerControl.inspectVariable: "2"]),
+      "env": .nameValueList([DockerCompatibility.inspectVariable: "2"]),
       "imagePullPolicy": pulls ? "Always" : .null,
     ])
     return translation.makeObject(
@@ -69,11 +69,13 @@ public struct ImageVolumes: Sendable {
       // to add that check.
       report?.healthCheck = .null
       let unchecked = try applyingImageSettings(report, in: service)
-      if recorded?.healthCheck.isNull != false, !keepsRunning(mounted), keepsRunning(unchecked) {
+      if recorded?.healthCheck.isNull != false, !willKeepRunningPod(mounted),
+        willKeepRunningPod(unchecked)
+      {
         mounted = unchecked
       }
       if let message = sharedClaimMessage(of: mounted) {
-        guard keepsRunning(service), inventory.replicas(of: service) > 1 else {
+        guard willKeepRunningPod(service), inventory.replicas(of: service) > 1 else {
           throw service.field.error(message)
         }
         warnings.append(service.field.warning(message))
@@ -82,7 +84,7 @@ public struct ImageVolumes: Sendable {
       let existingTargets = service.mounts.filter { $0.source != .scratch }.map(\.target)
       let added = mounted.mounts.map(\.target).filter { !existingTargets.contains($0) }.joined(
         separator: ", ")
-      if !added.isEmpty, recorded == nil, !recreates, !keepsRunning(mounted),
+      if !added.isEmpty, recorded == nil, !recreates, !willKeepRunningPod(mounted),
         let pod = runningPod(of: service)
       {
         // An older release started this container, and replacing it would delete the data.
@@ -90,7 +92,7 @@ public struct ImageVolumes: Sendable {
           "the data in \(added) exists only in the running container; save it with `kubectl cp -n "
           + "\(translation.namespace) \(pod):PATH DIR`, "
           + "then run `keelson compose up --force-recreate` to add a new volume"
-        guard keepsRunning(service) else { throw service.field.error(message) }
+        guard willKeepRunningPod(service) else { throw service.field.error(message) }
         warnings.append(service.field.warning(message))
         continue
       }
@@ -163,7 +165,7 @@ public struct ImageVolumes: Sendable {
     inventory.workloadAddress(of: service).flatMap { inventory.objects[$0] } ?? [:]
   }
 
-  private func keepsRunning(_ service: Service) -> Bool {
+  private func willKeepRunningPod(_ service: Service) -> Bool {
     !recreates && runningPod(of: service) != nil
       && workload(of: service).annotation(ComposeMetadata.outdated) == nil
       && workload(of: service).label(ComposeMetadata.version)

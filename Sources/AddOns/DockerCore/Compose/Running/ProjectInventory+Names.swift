@@ -15,7 +15,7 @@ extension ProjectInventory {
   /// Returns errors for volumes and services whose objects already exist under a different original
   /// name.
   public func nameConflicts(with translation: ProjectTranslation) -> [ComposeFinding] {
-    var desired: [(name: String, place: String, address: ObjectAddress)] = []
+    var desired: [(name: String, place: String, address: APIObjectReference)] = []
     for volume in translation.volumes where !volume.isExternal {
       desired.append((volume.name, volume.location, claimAddress(of: volume)))
     }
@@ -36,7 +36,9 @@ extension ProjectInventory {
 
   /// Returns the merge patches that add the original volume names to claims that an older release
   /// created.
-  public func namePatches(for translation: ProjectTranslation) -> [(ObjectAddress, JSONValue)] {
+  public func volumeNamePatches(for translation: ProjectTranslation) -> [(
+    APIObjectReference, JSONValue
+  )] {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
       guard let found = objects[claimAddress(of: volume)],
         found.annotation(ComposeMetadata.name) == nil
@@ -46,7 +48,7 @@ extension ProjectInventory {
     }
   }
 
-  func workloadAddress(of service: Service) -> ObjectAddress? {
+  func workloadAddress(of service: Service) -> APIObjectReference? {
     workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
   }
 }

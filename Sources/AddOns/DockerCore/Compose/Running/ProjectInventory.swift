@@ -5,9 +5,9 @@ public import Objects
 /// The objects in a project's namespace, from which `up` and `down` determine their changes.
 public struct ProjectInventory: Sendable {
   let project: String
-  private(set) var objects: [ObjectAddress: JSONValue] = [:]
+  private(set) var objects: [APIObjectReference: JSONValue] = [:]
   /// The workloads among `objects` that an interrupted command deleted and did not create again.
-  private(set) var deleted: Set<ObjectAddress> = []
+  private(set) var deleted: Set<APIObjectReference> = []
 
   /// The kinds of a project's objects, in the order in which they are deleted.
   private static let kinds = [
@@ -21,13 +21,13 @@ public struct ProjectInventory: Sendable {
   public init(project: String) { self.project = project }
 
   /// The collections to list, in the order in which they must be passed to `addObjects`.
-  public var collections: [ObjectAddress] {
-    Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
+  public var collections: [APIObjectReference] {
+    Self.kinds.map { APIObjectReference($0, $1, namespace: project, name: "") }
   }
 
-  public mutating func addObjects(_ list: [JSONValue], of collection: ObjectAddress) {
+  public mutating func addObjects(_ list: [JSONValue], of collection: APIObjectReference) {
     for object in list {
-      let address = ObjectAddress(
+      let address = APIObjectReference(
         collection.apiVersion, collection.kind, namespace: project, name: object.name)
       objects[address] = object
       if collection.kind == "Pod" { addSavedWorkload(from: object) }
@@ -40,7 +40,7 @@ public struct ProjectInventory: Sendable {
     else { return }
     let saved = pod.jsonAnnotation(ComposeMetadata.savedWorkload)
     let addresses = workloadAddresses(named: name)
-    guard let address = ObjectAddress(of: saved), addresses.contains(address),
+    guard let address = APIObjectReference(of: saved), addresses.contains(address),
       !addresses.contains(where: objects.keys.contains)
     else { return }
     objects[address] = saved
@@ -48,22 +48,22 @@ public struct ProjectInventory: Sendable {
   }
 
   /// Returns the addresses that a service's workload can have.
-  func workloadAddresses(named name: String) -> [ObjectAddress] {
+  func workloadAddresses(named name: String) -> [APIObjectReference] {
     Self.kinds.filter { Self.workloadKinds.contains($1) }
-      .map { ObjectAddress($0, $1, namespace: project, name: name) }
+      .map { APIObjectReference($0, $1, namespace: project, name: name) }
   }
 
   public var hasServer: Bool { workloads.contains { !$0.isJob && $0.isActive } }
 
   public func containsObject(_ object: JSONValue) -> Bool {
-    ObjectAddress(of: object).map(objects.keys.contains) ?? false
+    APIObjectReference(of: object).map(objects.keys.contains) ?? false
   }
 
   /// Returns errors for conflicting objects that the project does not own, and for missing external
   /// objects.
   public func preflightErrors(to translation: ProjectTranslation) -> [ComposeFinding] {
     var findings = nameConflicts(with: translation)
-    for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
+    for address in translation.objects.compactMap(APIObjectReference.init(of:)) {
       guard let found = objects[address], found.label(ComposeMetadata.project) != project else {
         continue
       }
@@ -79,7 +79,7 @@ public struct ProjectInventory: Sendable {
         ComposeFinding(at: volume.location, "external volume not found; create \(claim) first"))
     }
     for file in translation.project.services.flatMap(\.files) where file.isExternal {
-      let address = ObjectAddress(
+      let address = APIObjectReference(
         "v1", file.object.kind, namespace: project, name: file.object.name)
       let contents = ["data", "binaryData"].compactMap {
         objects[address]?[$0]?[FileObjectReference.key]
@@ -95,12 +95,13 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the objects to delete before the services start: objects that are no longer needed,
   /// changed or finished Jobs, stuck workloads, and the temporary pods of an interrupted command.
-  public func staleObjects(for translation: ProjectTranslation, recreating: Bool) -> [ObjectAddress]
+  public func staleObjects(for translation: ProjectTranslation, recreating: Bool)
+    -> [APIObjectReference]
   {
     let services = Set(translation.project.services.map(\.objectName))
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(grouping: pods, by: \.service)
-    let desired = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
+    let desired = Dictionary(translation.objects.map { (APIObjectReference(of: $0), $0) }) { $1 }
     return topLevelObjects { address, found in
       guard let service = found.label(ComposeMetadata.service) else {
         return address.kind == "Pod" && found.owningService == nil
@@ -127,14 +128,14 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the existing claim's storage request, and whether the claim has no size limit.
   public func size(ofClaim claim: JSONValue) -> (request: Quantity, isUnlimited: Bool)? {
-    guard let found = ObjectAddress(of: claim).flatMap({ objects[$0] }),
+    guard let found = APIObjectReference(of: claim).flatMap({ objects[$0] }),
       let request = Quantity(json: found.at("spec", "resources", "requests", "storage"))
     else { return nil }
     return (request, found.annotation(DesiredVolumeState.unlimitedAnnotation) == "true")
   }
 
   /// Returns the objects of services that the files no longer have.
-  public func orphans(of project: Project) -> [ObjectAddress] {
+  public func orphans(of project: Project) -> [APIObjectReference] {
     let known = (project.document["services"]?.members ?? []).map {
       KubernetesNames.dnsLabel($0.name)
     }
@@ -160,13 +161,15 @@ public struct ProjectInventory: Sendable {
     return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
   }
 
-  public func claimAddress(of volume: ComposeVolume) -> ObjectAddress {
-    ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
+  public func claimAddress(of volume: ComposeVolume) -> APIObjectReference {
+    APIObjectReference("v1", Self.claimKind, namespace: project, name: volume.claimName)
   }
 
   /// Returns the project's objects that satisfy `predicate`, excluding the pods of workloads, which
   /// are deleted with their owner.
-  func topLevelObjects(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+  func topLevelObjects(where predicate: (APIObjectReference, JSONValue) -> Bool)
+    -> [APIObjectReference]
+  {
     let chosen = objects.filter { address, found in
       found.label(ComposeMetadata.project) == project
         && AnyKind.Object(value: found).metadata.ownerReferences.isEmpty

@@ -5,7 +5,7 @@ public import KubeClientCore
 /// The objects that `compose down` deletes. The project's label alone does not determine them,
 /// because other Compose files may have started services and volumes in the same project.
 public struct RemovalPlan: Sendable {
-  public private(set) var removals: [ObjectAddress]
+  public private(set) var removals: [APIObjectReference]
   public private(set) var messages: [String] = []
 
   /// Plans the removal of individual services, given by their object names. Named volumes are kept.
@@ -23,7 +23,8 @@ public struct RemovalPlan: Sendable {
 
   /// Plans the removal of the declared objects, or of the whole project if `declared` is nil.
   public init(
-    _ declared: DeclaredNames?, in inventory: ProjectInventory, withVolumes: Bool, withOrphans: Bool
+    _ declared: DeclaredServicesAndVolumes?, in inventory: ProjectInventory, withVolumes: Bool,
+    withOrphans: Bool
   ) {
     let services = (withOrphans ? nil : declared?.services).map { names in
       let oneOffs = inventory.workloads.filter(\.isOneOff).filter {
@@ -85,7 +86,7 @@ extension JSONValue {
     }
   }
 
-  fileprivate func mountedObjects(in namespace: String) -> [ObjectAddress] {
+  fileprivate func mountedObjects(in namespace: String) -> [APIObjectReference] {
     let sources = [
       (ProjectInventory.claimKind, "persistentVolumeClaim", "claimName"),
       ("Secret", "secret", "secretName"), ("ConfigMap", "configMap", "name"),
@@ -93,7 +94,7 @@ extension JSONValue {
     return at("spec", "volumes").elements.flatMap { volume in
       sources.compactMap { kind, source, key in
         volume.at(source, key).string.map {
-          ObjectAddress("v1", kind, namespace: namespace, name: $0)
+          APIObjectReference("v1", kind, namespace: namespace, name: $0)
         }
       }
     }

@@ -6,7 +6,7 @@ import Objects
 /// random name, and keeps them while any pod refers to that name.
 extension ServiceWorkload {
   private var filesName: String? {
-    object.at("spec", "template").annotation(ContainerControl.keepFilesAnnotation)
+    object.at("spec", "template").annotation(DockerCompatibility.keepFilesAnnotation)
   }
 
   /// Whether the containers keep their files when they restart.
@@ -30,12 +30,12 @@ extension ServiceWorkload {
 
   /// Returns the writes that set a deletion cost on the current pods before a scale-up, so that a
   /// later scale-down removes the added replicas first, as Docker does.
-  public func scaleDownOrderWrites(to count: Int) -> [APIWrite] {
+  public func podDeletionCostWrites(to count: Int) -> [APIWrite] {
     guard address.kind == "Deployment", count > replicas else { return [] }
     let cost = JSONValue.string(String(Int(Int32.max) - replicas))
     return containers.filter { $0.deletionCost == nil }.map {
       .patch(
-        ObjectAddress("v1", "Pod", namespace: address.namespace, name: $0.pod),
+        APIObjectReference("v1", "Pod", namespace: address.namespace, name: $0.pod),
         ["metadata": ["annotations": [ComposeMetadata.deletionCost: cost]]])
     }
   }
@@ -48,8 +48,8 @@ extension ServiceWorkload {
 
   /// The address of the placeholder pod: a completed pod that refers to the containers' files, so
   /// that the node keeps them while the service is stopped.
-  public var placeholderAddress: ObjectAddress {
-    ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
+  public var placeholderAddress: APIObjectReference {
+    APIObjectReference("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
   }
 
   /// The placeholder pod, or nil if there are no files to keep.
@@ -66,7 +66,7 @@ extension ServiceWorkload {
     return placeholderAddress.makeObject([
       "metadata": [
         "labels": .dictionary(labels),
-        "annotations": [ContainerControl.reserveFilesAnnotation: .string(filesName)],
+        "annotations": [DockerCompatibility.reserveFilesAnnotation: .string(filesName)],
       ],
       "spec": object.at("spec", "template", "spec")
         .helperPodSpec(container: ["imagePullPolicy": "IfNotPresent"]).merging(placement),
@@ -91,7 +91,7 @@ extension JSONValue {
 
   /// Returns true if this pod keeps the same files on the same node as the placeholder `desired`.
   public func isPlaceholder(like desired: JSONValue) -> Bool {
-    let key = ContainerControl.reserveFilesAnnotation
+    let key = DockerCompatibility.reserveFilesAnnotation
     return !isBeingDeleted && annotation(key) == desired.annotation(key)
       && at("spec", "nodeName") == desired.at("spec", "nodeName")
   }

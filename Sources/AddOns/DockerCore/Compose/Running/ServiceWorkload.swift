@@ -6,7 +6,7 @@ import Objects
 /// The existing Deployment, StatefulSet or Job of a service, with its containers. A stopped service
 /// has no replicas, so that it holds no ports and stays stopped after a reboot.
 public struct ServiceWorkload: Sendable {
-  public let address: ObjectAddress
+  public let address: APIObjectReference
   /// The containers of the existing pods, by name.
   public let containers: [Container]
   let object: JSONValue
@@ -32,7 +32,7 @@ public struct ServiceWorkload: Sendable {
   /// the conditions are updated with a delay, but remain after the pods are deleted.
   private var hasJobEnded: Bool {
     ["Complete", "Failed"].contains { BatchV1.Job(value: object).status.conditions.isTrue($0) }
-      || ServiceWaitTarget(.completed, of: self).progress(containers).isFinal
+      || ServiceWaitCondition(.completed, of: self).progress(containers).isFinal
   }
 
   public var replicas: Int {
@@ -95,7 +95,7 @@ public struct ServiceWorkload: Sendable {
 
   /// A pod like those that the workload's controller creates.
   public var pod: JSONValue {
-    ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name)
+    APIObjectReference("v1", "Pod", namespace: address.namespace, name: address.name)
       .makeObject(object.at("spec", "template"))
   }
 

@@ -31,7 +31,9 @@ public struct RoutingMesh {
       guard service.objectLabels[SwarmMetadata.managed] != nil, !current.isNull,
         current != addresses, !state.nodes.isEmpty
       else { return nil }
-      return ObjectAddress(of: service).map { .patch($0, ["spec": ["externalIPs": addresses]]) }
+      return APIObjectReference(of: service).map {
+        .patch($0, ["spec": ["externalIPs": addresses]])
+      }
     }
   }
 
@@ -50,7 +52,7 @@ public struct RoutingMesh {
       var fields: JSONValue = isNodePort ? ["type": "NodePort"] : ["externalIPs": addresses]
       fields[at: "selector"] = labels
       fields[at: "ports"] = .array(entries.distinct(by: \.self))
-      return ObjectAddress("v1", "Service", namespace: spec.namespace, name: name)
+      return APIObjectReference("v1", "Service", namespace: spec.namespace, name: name)
         .makeObject(["metadata": ["labels": labels], "spec": fields])
     }
   }

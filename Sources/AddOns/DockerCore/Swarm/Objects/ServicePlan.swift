@@ -9,7 +9,7 @@ public struct ServicePlan: Sendable {
   public let isRollback: Bool
   public private(set) var translation: ProjectTranslation
   /// The objects to delete first.
-  public private(set) var obsolete: [ObjectAddress] = []
+  public private(set) var obsolete: [APIObjectReference] = []
   public private(set) var supportingObjects: [JSONValue]
   public private(set) var workload: JSONValue = .null
 
@@ -66,8 +66,8 @@ public struct ServicePlan: Sendable {
     let objects = nameServices + mesh + [translation.networkPolicy(of: service)]
     supportingObjects += objects.map(\.withManagedLabel)
     for old in state.networkServices + state.supportingObjects {
-      guard let address = ObjectAddress(of: old) else { continue }
-      let new = objects.first { ObjectAddress(of: $0) == address }
+      guard let address = APIObjectReference(of: old) else { continue }
+      let new = objects.first { APIObjectReference(of: $0) == address }
       if spec.owns(old) {
         // Recreate the Service, because an existing Service cannot gain or lose its cluster IP.
         if new?.isHeadless != old.isHeadless { obsolete.append(address) }
@@ -155,7 +155,7 @@ extension SwarmServiceSpec {
     var created: [JSONValue] = []
     var chosen: JSONValue = [:]
     for kind in SwarmSecretOrConfig.Kind.allCases {
-      for name in fileNames(kind) {
+      for name in secretOrConfigNames(kind) {
         var copyName = copies[at: kind.section][key: name].plainText
         if !existingNames.contains(copyName) {
           guard let original = state.files.first(where: { $0.kind == kind && $0.name == name })

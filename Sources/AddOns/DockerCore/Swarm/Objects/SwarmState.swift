@@ -14,7 +14,7 @@ public struct SwarmState: Sendable {
   public init() {}
 
   /// Plans several services, so that each sees the ports and names of those before it.
-  public func plans(for specs: [SwarmServiceSpec]) throws -> [ServicePlan] {
+  public func makeServicePlans(for specs: [SwarmServiceSpec]) throws -> [ServicePlan] {
     var state = self
     return try specs.map { spec in
       let plan = try ServicePlan(spec, in: state)
@@ -58,24 +58,24 @@ public struct SwarmState: Sendable {
 
   /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
   /// repeated.
-  public func objectAddresses(of spec: SwarmServiceSpec) -> [ObjectAddress] {
+  public func objectAddresses(of spec: SwarmServiceSpec) -> [APIObjectReference] {
     let owned = (networkServices + supportingObjects).filter(spec.owns)
-    return owned.compactMap(ObjectAddress.init(of:)) + [spec.workload]
+    return owned.compactMap(APIObjectReference.init(of:)) + [spec.workload]
   }
 
   /// Returns the addresses of a secret's or config's copies, followed by the address of the
   /// original. Throws if a service uses it.
   public func objectAddresses(ofUnused file: SwarmSecretOrConfig) throws(SwarmError)
-    -> [ObjectAddress]
+    -> [APIObjectReference]
   {
-    let users = services.filter { $0.spec.fileNames(file.kind).contains(file.name) }
+    let users = services.filter { $0.spec.secretOrConfigNames(file.kind).contains(file.name) }
     guard users.isEmpty else {
       throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))
     }
     let copies = supportingObjects.filter {
       $0.objectLabels[SwarmMetadata.copyOf] == file.address.name
     }
-    let addresses = copies.compactMap(ObjectAddress.init(of:))
+    let addresses = copies.compactMap(APIObjectReference.init(of:))
     return addresses.filter { $0.kind == file.address.kind } + [file.address]
   }
 }

@@ -34,7 +34,8 @@ extension SwarmServiceSpec {
     ]
     for kind in SwarmSecretOrConfig.Kind.allCases {
       let key = kind.rawValue.capitalized
-      container[key: key + "s"] = .array(fileNames(kind).map { [key + "Name": .string($0)] })
+      container[key: key + "s"] = .array(
+        secretOrConfigNames(kind).map { [key + "Name": .string($0)] })
     }
     return .omittingEmpty(container)
   }

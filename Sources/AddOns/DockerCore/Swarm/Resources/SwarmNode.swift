@@ -27,7 +27,7 @@ public struct SwarmNode: SwarmResource {
   }
 
   public var name: String { object.name }
-  public var address: ObjectAddress { ObjectAddress("v1", "Node", name: name) }
+  public var address: APIObjectReference { APIObjectReference("v1", "Node", name: name) }
   public var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
   var role: String { isManager ? "manager" : "worker" }
 

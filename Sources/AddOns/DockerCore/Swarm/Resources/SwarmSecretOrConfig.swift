@@ -38,7 +38,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
         what: kind.rawValue, value: name, expected: "1 to \(Self.bytesMax) bytes of data")
     }
     self.kind = kind
-    object = ObjectAddress(
+    object = APIObjectReference(
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace,
       name: KubernetesNames.dnsLabel(name)
     ).makeObject(["metadata": ["labels": [SwarmMetadata.original: ""]]])
@@ -51,8 +51,8 @@ public struct SwarmSecretOrConfig: SwarmResource {
   public var labels: [String: String] { object.record[at: "labels"].entries }
   public var stack: String? { labels[SwarmMetadata.stack] }
 
-  public var address: ObjectAddress {
-    ObjectAddress(
+  public var address: APIObjectReference {
+    APIObjectReference(
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }
 
@@ -60,7 +60,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
   /// instead of a digest, which would help an attacker to guess a secret.
   func copy(in namespace: String) -> JSONValue {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
-    var copy = ObjectAddress(
+    var copy = APIObjectReference(
       "v1", kind.objectKind, namespace: namespace, name: KubernetesNames.dnsLabel(name)
     ).makeObject(["immutable": true])
     copy[at: "metadata.labels"] = [SwarmMetadata.copyOf: .string(object.name)]

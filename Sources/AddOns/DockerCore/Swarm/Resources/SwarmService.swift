@@ -35,21 +35,21 @@ public struct SwarmService: SwarmResource {
   public var labels: [String: String] { spec.labels }
   var mode: String { spec.isGlobal ? "global" : "replicated" }
 
-  var desiredCount: Int { workloadCount("spec.replicas", "status.desiredNumberScheduled") }
-  var readyCount: Int { workloadCount("status.readyReplicas", "status.numberReady") }
+  var desiredCount: Int { workloadIntegerField("spec.replicas", "status.desiredNumberScheduled") }
+  var readyCount: Int { workloadIntegerField("status.readyReplicas", "status.numberReady") }
 
   /// Whether all tasks have the newest template, and have been ready for long enough.
   var isRolledOut: Bool {
     let counts = [
-      workloadCount("status.replicas", "status.currentNumberScheduled"),
-      workloadCount("status.updatedReplicas", "status.updatedNumberScheduled"),
-      workloadCount("status.availableReplicas", "status.numberAvailable"),
+      workloadIntegerField("status.replicas", "status.currentNumberScheduled"),
+      workloadIntegerField("status.updatedReplicas", "status.updatedNumberScheduled"),
+      workloadIntegerField("status.availableReplicas", "status.numberAvailable"),
     ]
     return object[at: "status.observedGeneration"] == object[at: "metadata.generation"]
       && counts.allSatisfy { $0 == desiredCount }
   }
 
-  private func workloadCount(_ ofDeployment: String, _ ofDaemonSet: String) -> Int {
+  private func workloadIntegerField(_ ofDeployment: String, _ ofDaemonSet: String) -> Int {
     object[at: spec.isGlobal ? ofDaemonSet : ofDeployment].integer
   }
 

@@ -24,8 +24,8 @@ public struct SwarmTask: SwarmResource {
 
   public var node: String { object[at: "spec.nodeName"].plainText }
 
-  public var address: ObjectAddress {
-    ObjectAddress("v1", "Pod", namespace: object.namespace, name: object.name)
+  public var address: APIObjectReference {
+    APIObjectReference("v1", "Pod", namespace: object.namespace, name: object.name)
   }
 
   var version: String { object[at: "metadata.annotations"][key: SwarmMetadata.version].plainText }

@@ -22,7 +22,7 @@ struct SwarmPlacement {
         limit.warning("values above 1 are not enforced; tasks are spread as evenly as possible"))
     }
     for preference in try field?["preferences"]?.list() ?? [] {
-      guard let label = Constraint.label(for: try preference["spread"]?.text() ?? "") else {
+      guard let label = Constraint.nodeLabel(for: try preference["spread"]?.text() ?? "") else {
         throw preference.unexpectedValueError("spread: node.labels.KEY")
       }
       spreadLabels.append(label)
@@ -74,7 +74,7 @@ private struct Constraint {
   ]
 
   /// Returns the Node label that corresponds to the attribute.
-  static func label(for attribute: String) -> String? {
+  static func nodeLabel(for attribute: String) -> String? {
     let prefix = ["node.labels.", "engine.labels."].first(where: attribute.hasPrefix)
     return prefix.map { String(attribute.dropFirst($0.count)) } ?? labels[attribute.lowercased()]
   }
@@ -92,7 +92,7 @@ private struct Constraint {
       guard ["manager", "worker"].contains(value) else {
         throw field.unexpectedValueError("`manager` or `worker` as the value of node.role")
       }
-    } else if Self.label(for: attribute) == nil {
+    } else if Self.nodeLabel(for: attribute) == nil {
       throw field.unexpectedValueError(
         "a constraint on node.id, node.hostname, node.role, node.platform.os, "
           + "node.platform.arch or node.labels.KEY")
@@ -100,7 +100,7 @@ private struct Constraint {
   }
 
   func requirement(among nodes: [SwarmNode]) -> NodeLabelRequirement {
-    guard let label = Self.label(for: attribute) else { return roleRequirement(among: nodes) }
+    guard let label = Self.nodeLabel(for: attribute) else { return roleRequirement(among: nodes) }
     let translated: String? =
       switch attribute {
       case "node.id": nodes.first { $0.id == value }?.name

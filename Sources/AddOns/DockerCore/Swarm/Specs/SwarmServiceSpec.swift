@@ -39,9 +39,10 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     return labels
   }
 
-  public var workload: ObjectAddress {
+  public var workload: APIObjectReference {
     let kind = isGlobal ? "DaemonSet" : "Deployment"
-    return ObjectAddress("apps/v1", kind, namespace: namespace, name: KubernetesNames.dnsLabel(key))
+    return APIObjectReference(
+      "apps/v1", kind, namespace: namespace, name: KubernetesNames.dnsLabel(key))
   }
 
   /// The label selector for the service's pods and other objects in its namespace.
@@ -52,7 +53,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
       && object.objectLabels[ComposeMetadata.service] == KubernetesNames.dnsLabel(key)
   }
 
-  public func fileNames(_ kind: SwarmSecretOrConfig.Kind) -> [String] {
+  public func secretOrConfigNames(_ kind: SwarmSecretOrConfig.Kind) -> [String] {
     settings[at: kind.section].elements.map { $0[at: "source"].plainText }
   }
 
@@ -73,7 +74,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
       document[at: "networks"][key: name] = definitions[at: "networks"][name] ?? [:]
     }
     for kind in SwarmSecretOrConfig.Kind.allCases {
-      for name in fileNames(kind) {
+      for name in secretOrConfigNames(kind) {
         let copy = copies[at: kind.section][key: name]
         document[at: kind.section][key: name] = ["external": true, "name": copy]
       }

@@ -32,7 +32,8 @@ struct AppDefinition: Equatable {
       app["instances"].reject(
         "must be 0 or 1 with a persistent volume; use a StatefulSet for more instances")
     }
-    app.allowMembers("id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
+    app.allowIgnoredMembers(
+      "id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
     app["killSelection"].readChoice("YOUNGEST_FIRST")
     for role in app["acceptedResourceRoles"].elements + [app["role"]] {
       role.readChoice("*", "slave_public")

@@ -45,7 +45,7 @@ struct AppProbes: Equatable {
   }
 
   private static func probeAction(of check: MarathonField, ports: [MarathonPort]) -> JSONValue {
-    check.allowMembers("path", "port", "portIndex", "ignoreHttp1xx")
+    check.allowIgnoredMembers("path", "port", "portIndex", "ignoreHttp1xx")
     check["ipProtocol"].readChoice("IPv4")
     let kind =
       check["protocol"].readChoice(
@@ -63,7 +63,7 @@ struct AppProbes: Equatable {
   }
 
   private mutating func read(readiness check: MarathonField, ports: [MarathonPort]) {
-    check.allowMembers("name", "preserveLastResponse")
+    check.allowIgnoredMembers("name", "preserveLastResponse")
     for status in check["httpStatusCodesForReady"].elements { _ = status.integer(200...399) }
     let name = check["portName"].text ?? "http-api"
     let port = ports.first { $0.name == name }?.container

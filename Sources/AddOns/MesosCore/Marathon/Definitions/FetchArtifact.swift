@@ -12,7 +12,7 @@ struct FetchArtifact: Equatable {
   ]
 
   init(_ artifact: MarathonField) {
-    artifact.allowMembers("cache")
+    artifact.allowIgnoredMembers("cache")
     let uri = artifact["uri"].required.text ?? ""
     if !["http://", "https://", "ftp://"].contains(where: uri.hasPrefix) {
       artifact["uri"].reject(

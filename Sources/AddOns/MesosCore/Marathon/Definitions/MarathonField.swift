@@ -66,7 +66,7 @@ final class MarathonField {
   }
 
   /// Accepts these members, which are stored and returned but have no effect.
-  func allowMembers(_ names: String...) {
+  func allowIgnoredMembers(_ names: String...) {
     for name in names { _ = self[name] }
   }
 

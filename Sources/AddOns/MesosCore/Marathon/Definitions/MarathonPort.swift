@@ -23,7 +23,7 @@ struct MarathonPort: Equatable {
     }
     guard mappings.elements.isEmpty else {
       return mappings.elements.map {
-        $0.allowMembers("networkNames")
+        $0.allowIgnoredMembers("networkNames")
         return MarathonPort(
           $0, service: $0["servicePort"], container: $0["containerPort"], host: $0["hostPort"])
       }
@@ -39,7 +39,7 @@ struct MarathonPort: Equatable {
     func nonzeroPortNumber(_ field: MarathonField?) -> Int? {
       field?.integer(MarathonPort.numbers).flatMap { $0 == 0 ? nil : $0 }
     }
-    port.allowMembers("labels")
+    port.allowIgnoredMembers("labels")
     name = port["name"].text
     let names = port["protocol"].readChoice("tcp", "udp", "udp,tcp", "tcp,udp") ?? "tcp"
     protocols = names.split(byte: ",").map { $0.uppercased() }

@@ -32,11 +32,11 @@ struct TaskTemplate: Equatable {
     readDockerSettings(docker, of: app)
     readTerminationSettings(app)
     // Every task is on the pod network, regardless of the requested mode.
-    app.allowMembers("ipAddress")
+    app.allowIgnoredMembers("ipAddress")
     docker["network"].readChoice("BRIDGE", "HOST", "USER")
     for network in app["networks"].elements {
       network["mode"].readChoice("host", "container", "container/bridge")
-      network.allowMembers("name", "labels")
+      network.allowIgnoredMembers("name", "labels")
     }
   }
 
@@ -156,7 +156,7 @@ struct TaskTemplate: Equatable {
     guard strategy.isGiven else { return }
     var seconds: Int?
     if strategy.value != "disabled" {
-      strategy.allowMembers("expungeAfterSeconds")
+      strategy.allowIgnoredMembers("expungeAfterSeconds")
       seconds = strategy["inactiveAfterSeconds"].seconds ?? 0
     }
     let toleration: JSONValue = [

@@ -70,7 +70,7 @@ struct AppTreeDraft {
 
   /// Creates or changes a group. Each list in the request replaces the group's existing list.
   mutating func putGroup(_ id: PathID, _ group: MarathonField) throws(MarathonError) {
-    group.allowMembers("id", "version")
+    group.allowIgnoredMembers("id", "version")
     group["pods"].rejectUnlessEmpty("create pods with kubectl")
     group["enforceRole"].rejectUnlessEmpty("use a ResourceQuota")
     let dependencies = group["dependencies"].dependencies(of: id)

@@ -5,7 +5,7 @@ import KubeClientCore
 /// Stores a Marathon deployment as a single MarathonDeployment object, so that each change is
 /// atomic.
 extension Deployment {
-  var address: ObjectAddress { FollowedCollection.history.address(of: id) }
+  var address: APIObjectReference { WatchedCollection.history.address(of: id) }
 
   /// The write that creates the object. It fails if another deployment has already used the same
   /// sequence number.

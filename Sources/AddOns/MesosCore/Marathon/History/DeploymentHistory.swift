@@ -28,7 +28,7 @@ struct DeploymentHistory {
 
   /// Returns an editable copy of the app tree for the next version. Its timestamp is later than
   /// that of the last version, even if the clock was set back.
-  func draft(at now: WallTime) -> AppTreeDraft {
+  func makeAppTreeDraft(at now: WallTime) -> AppTreeDraft {
     let earliest = WallTime(milliseconds: (deployments.last?.version.milliseconds ?? 0) + 1)
     return AppTreeDraft(from: tree, version: max(now, earliest))
   }

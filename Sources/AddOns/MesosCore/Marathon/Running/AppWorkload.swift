@@ -17,11 +17,11 @@ struct AppWorkload {
   }
 
   struct DesiredObject {
-    let collection: FollowedCollection
+    let collection: WatchedCollection
     let name: String
     let fields: JSONValue
 
-    var address: ObjectAddress { collection.address(of: name) }
+    var address: APIObjectReference { collection.address(of: name) }
     var write: APIWrite { .apply(address, fields, manager: "marathon") }
 
     /// Returns whether these fields were the last to be applied, and the object has not been scaled
@@ -63,7 +63,7 @@ struct AppWorkload {
   }
 
   private mutating func addObject(
-    _ collection: FollowedCollection, _ name: String, _ spec: JSONValue
+    _ collection: WatchedCollection, _ name: String, _ spec: JSONValue
   ) {
     let spec = spec.canonical
     let annotations: JSONValue = [

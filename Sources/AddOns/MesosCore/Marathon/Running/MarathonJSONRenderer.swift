@@ -5,7 +5,7 @@ import KubeClientCore
 
 /// Describes apps, groups and tasks in Marathon's JSON.
 struct MarathonJSONRenderer {
-  let view: MarathonView
+  let view: MarathonSnapshot
   let now: WallTime
 
   /// Describes an app with the parts that the parameter `embed` names, such as `tasks`.

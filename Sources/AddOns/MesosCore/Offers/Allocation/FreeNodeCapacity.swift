@@ -39,7 +39,7 @@ struct FreeNodeCapacity {
     }
     let waiting = pods.filter(\.isWaiting)
     return capacities.values.filter { $0.podsLeft > 0 && !$0.isReleasing }.filter { capacity in
-      !waiting.contains { capacity.wouldDelay($0, now: now) }
+      !waiting.contains { capacity.wouldOfferDelayPod($0, now: now) }
     }.sorted { $0.node.name < $1.node.name }
   }
 
@@ -51,7 +51,7 @@ struct FreeNodeCapacity {
   /// Whether a new offer could delay a pending pod that would fit on the node if the node had no
   /// offers. Once all offers on the node have ended, the scheduler binds the pod before any newer
   /// reservation pod.
-  private func wouldDelay(_ pod: ObservedPod, now: WallTime) -> Bool {
+  private func wouldOfferDelayPod(_ pod: ObservedPod, now: WallTime) -> Bool {
     let isOlder = pod.endOfCreationSecond.map { $0 <= now } ?? true
     return (offered != .zero || !isOlder) && (free + offered).covers(pod.requests)
       && pod.info.requirements.selects(node)

@@ -7,9 +7,9 @@ struct FrameworkManifests {
   let cluster: OffersClusterSnapshot
   let defaultImage: String
 
-  func recordWrite(of info: FrameworkInfo) -> APIWrite {
+  func configMapWrite(of info: FrameworkInfo) -> APIWrite {
     .apply(
-      FollowedCollection.records.address(of: framework),
+      WatchedCollection.records.address(of: framework),
       ["metadata": metadata(), "data": info.recordData], manager: "offers")
   }
 
@@ -24,10 +24,10 @@ struct FrameworkManifests {
     let spec: JSONValue = [
       "containers": [container], "hostNetwork": true, "terminationGracePeriodSeconds": 1,
       "activeDeadlineSeconds": .integer(OfferLimits.reservationSeconds),
-      "priorityClassName": .string(OfferNames.offerPriorityClass),
+      "priorityClassName": .string(OffersObjectNames.offerPriorityClass),
     ]
     return .create(
-      FollowedCollection.pods.address(of: offer.id, in: OfferNames.ownNamespace),
+      WatchedCollection.pods.address(of: offer.id, in: OffersObjectNames.ownNamespace),
       ["metadata": metadata(), "spec": pinnedPodSpec(spec, to: offer.node)])
   }
 
@@ -44,23 +44,23 @@ struct FrameworkManifests {
       "resources": ["requests": task.resources.quantities, "limits": limits.quantities],
     ]
     let spec: JSONValue = [
-      "containers": [container], "priorityClassName": .string(OfferNames.taskPriorityClass),
+      "containers": [container], "priorityClassName": .string(OffersObjectNames.taskPriorityClass),
       "terminationGracePeriodSeconds": .integer(program.graceSeconds),
     ]
     return .create(
-      FollowedCollection.pods.address(of: task.podName, in: OfferNames.taskNamespace),
+      WatchedCollection.pods.address(of: task.podName, in: OffersObjectNames.taskNamespace),
       ["metadata": metadata(task: task.id), "spec": pinnedPodSpec(spec, to: task.node)])
   }
 
   /// The add-on's namespace owns every object, so that disabling the add-on removes them all.
   private func metadata(task: String? = nil) -> JSONValue {
     let owner: JSONValue = [
-      "apiVersion": "v1", "kind": "Namespace", "name": .string(OfferNames.ownNamespace),
+      "apiVersion": "v1", "kind": "Namespace", "name": .string(OffersObjectNames.ownNamespace),
       "uid": cluster.ownNamespaceUID,
     ]
     return [
-      "labels": [OfferNames.frameworkLabel: .string(framework)], "ownerReferences": [owner],
-      "annotations": [OfferNames.taskAnnotation: .optionalString(task)],
+      "labels": [OffersObjectNames.frameworkLabel: .string(framework)], "ownerReferences": [owner],
+      "annotations": [OffersObjectNames.taskAnnotation: .optionalString(task)],
     ]
   }
 

@@ -23,11 +23,14 @@ struct ObservedPod {
 
   /// The ID of the pod's framework, or nil for an ordinary pod.
   var framework: String? {
-    let isOurs = [OfferNames.ownNamespace, OfferNames.taskNamespace].contains(meta.namespace)
-    return isOurs ? meta.labels[OfferNames.frameworkLabel] : nil
+    let isOurs = [OffersObjectNames.ownNamespace, OffersObjectNames.taskNamespace].contains(
+      meta.namespace)
+    return isOurs ? meta.labels[OffersObjectNames.frameworkLabel] : nil
   }
 
-  var address: ObjectAddress { FollowedCollection.pods.address(of: meta.name, in: meta.namespace) }
+  var address: APIObjectReference {
+    WatchedCollection.pods.address(of: meta.name, in: meta.namespace)
+  }
   var requests: Resources { Resources(info.requirements.requests) }
   var isBound: Bool { !info.node.isEmpty }
   /// Whether this is an ordinary pod that waits for the scheduler.

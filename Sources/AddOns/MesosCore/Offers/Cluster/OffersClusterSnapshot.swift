@@ -20,10 +20,10 @@ struct OffersClusterSnapshot {
     for record in cache.objects(of: .records).compactMap(\.object) {
       records[ObjectMeta(of: record).name] = FrameworkInfo(recordData: record["data"] ?? .null)
     }
-    for pod in pods(in: OfferNames.ownNamespace) where pod.framework != nil {
+    for pod in pods(in: OffersObjectNames.ownNamespace) where pod.framework != nil {
       reservations[pod.meta.name] = pod
     }
-    for pod in pods(in: OfferNames.taskNamespace) where pod.framework != nil {
+    for pod in pods(in: OffersObjectNames.taskNamespace) where pod.framework != nil {
       taskPods[pod.meta.name] = pod
     }
     let busy = Set(taskPods.values.map(\.info.node))
@@ -37,7 +37,8 @@ struct OffersClusterSnapshot {
   }
 
   var ownNamespaceUID: JSONValue {
-    cache.object(of: .namespaces, named: OfferNames.ownNamespace)?["metadata"]?["uid"] ?? .null
+    cache.object(of: .namespaces, named: OffersObjectNames.ownNamespace)?["metadata"]?["uid"]
+      ?? .null
   }
 
   func pods(in namespace: String? = nil) -> [ObservedPod] {

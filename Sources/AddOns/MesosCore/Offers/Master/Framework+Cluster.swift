@@ -5,19 +5,19 @@ import Objects
 /// Updates a framework from its objects in the cluster, and determines the writes that they still
 /// need.
 extension Framework {
-  mutating func observe(_ cluster: OffersClusterSnapshot, now: WallTime) {
+  mutating func updateFromCluster(_ cluster: OffersClusterSnapshot, now: WallTime) {
     if cluster.records[id] != nil { isRecorded = true }
     filters = filters.filter { now < $0.value.expiry }
-    for (id, task) in tasks { tasks[id]?.observe(cluster.taskPods[task.podName], now: now) }
+    for (id, task) in tasks { tasks[id]?.updateFromPod(cluster.taskPods[task.podName], now: now) }
 
     let reserving = Set(offers.filter { $0.stage == .reserving }.map(\.id))
-    offers = offers.compactMap { advancedOffer($0, in: cluster, now: now) }
+    offers = offers.compactMap { offerInNextStage($0, in: cluster, now: now) }
     let opened = offers.filter { $0.stage == .open && reserving.contains($0.id) }
     if !opened.isEmpty { events.append(.offers(opened, role: info.role)) }
   }
 
   /// Returns the offer in its next stage, or nil if it has ended.
-  private mutating func advancedOffer(
+  private mutating func offerInNextStage(
     _ offer: Offer, in cluster: OffersClusterSnapshot, now: WallTime
   ) -> Offer? {
     let pod = cluster.reservations[offer.id]
@@ -45,7 +45,7 @@ extension Framework {
   /// name.
   func pendingWrites(_ manifests: FrameworkManifests) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
-    if manifests.cluster.records[id] != info { writes[id] = manifests.recordWrite(of: info) }
+    if manifests.cluster.records[id] != info { writes[id] = manifests.configMapWrite(of: info) }
     for task in tasks.values {
       if let spec = task.launch {
         writes[task.podName] = manifests.podCreationWrite(of: task, running: spec)

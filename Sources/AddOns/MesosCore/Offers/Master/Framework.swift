@@ -73,10 +73,12 @@ struct Framework {
 
   /// Returns the events to send now. No event is sent before the framework is stored in the
   /// cluster.
-  mutating func dueEvents(now: WallTime) -> [SchedulerEvent] {
+  mutating func takeDueEvents(now: WallTime) -> [SchedulerEvent] {
     guard var subscription, isRecorded else { return [] }
     for id in tasks.keys.sorted() {
-      if let update = tasks[id]?.dueUpdate(now: now, random: &random) { events.append(update) }
+      if let update = tasks[id]?.takeDueStatusUpdate(now: now, random: &random) {
+        events.append(update)
+      }
     }
     guard !events.isEmpty || subscription.heartbeatTime <= now else { return [] }
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)

@@ -28,7 +28,7 @@ struct MesosTask {
   var isComplete: Bool { status.isTerminal && acknowledged == status.state }
 
   /// Updates the task from the current state of its pod. A terminal status is final.
-  mutating func observe(_ pod: ObservedPod?, now: WallTime) {
+  mutating func updateFromPod(_ pod: ObservedPod?, now: WallTime) {
     guard !status.isTerminal else { return }
     if let pod {
       launch = nil
@@ -54,7 +54,7 @@ struct MesosTask {
   }
 
   /// Returns the update that is to be sent now, for the first time or again.
-  mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
+  mutating func takeDueStatusUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
     if update == nil, status.state != acknowledged, status.state != .staging {
       let uuid = Base64.encode(Bytes(Hex.zeroPadded(random.next())))
       // Send TASK_RUNNING first for a task that finished before it was seen running, because
@@ -83,7 +83,7 @@ extension MesosTask {
   }
 
   init?(recovering pod: ObservedPod, now: WallTime) {
-    guard let id = pod.meta.annotations[OfferNames.taskAnnotation],
+    guard let id = pod.meta.annotations[OffersObjectNames.taskAnnotation],
       let node = pod.info.requirements.pinnedNode
     else { return nil }
     self.init(

@@ -42,7 +42,7 @@ struct AlertRoute: Sendable {
       do {
         children.append(try AlertRoute(child, below: self, receivers: receivers, errors: &errors))
       } catch {
-        errors.append(error.withConsequence("The route \(child.path) is ignored"))
+        errors.append(error.appendingExplanation("The route \(child.path) is ignored"))
       }
     }
   }

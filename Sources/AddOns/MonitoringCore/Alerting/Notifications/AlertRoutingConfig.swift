@@ -17,7 +17,7 @@ struct AlertRoutingConfig: Sendable {
       root = try AlertRoute(
         spec["route"], below: nil, receivers: Set(receivers.keys), errors: &errors)
     } catch {
-      errors.append(error.withConsequence("This AlertmanagerConfig sends no notifications"))
+      errors.append(error.appendingExplanation("This AlertmanagerConfig sends no notifications"))
     }
   }
 
@@ -49,13 +49,14 @@ struct AlertRoutingConfig: Sendable {
               field, kind: kind, origin: origin, receiver: name, index: index, errors: &errors))
         } catch {
           errors.append(
-            error.withConsequence("This \(kind == .webhook ? "webhook" : "entry") is ignored"))
+            error.appendingExplanation("This \(kind == .webhook ? "webhook" : "entry") is ignored"))
         }
       }
     }
     if receivers.updateValue(integrations, forKey: name) != nil {
       let fieldError = receiver["name"].error("each receiver must have a unique name")
-      errors.append(fieldError.withConsequence("The earlier receiver with this name is ignored"))
+      errors.append(
+        fieldError.appendingExplanation("The earlier receiver with this name is ignored"))
     }
   }
 }

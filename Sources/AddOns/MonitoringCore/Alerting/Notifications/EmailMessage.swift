@@ -36,7 +36,8 @@ struct EmailMessage: Sendable {
     for header in field["headers"].elements {
       let name = header["key"].text.lowercased()
       guard Self.isValidAddressPart(name), !Self.ownHeaders.contains(name) else {
-        errors.append(header["key"].error("cannot be set").withConsequence("The header is ignored"))
+        errors.append(
+          header["key"].error("cannot be set").appendingExplanation("The header is ignored"))
         continue
       }
       headers[name] = MessageFieldTemplate(

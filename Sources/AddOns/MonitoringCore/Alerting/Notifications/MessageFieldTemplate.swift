@@ -26,7 +26,7 @@ struct MessageFieldTemplate: Sendable {
     do {
       if field.isPresent { template = try field.parsed { try Template($0) } }
     } catch {
-      errors.append(error.withConsequence("The default text is used"))
+      errors.append(error.appendingExplanation("The default text is used"))
     }
   }
 

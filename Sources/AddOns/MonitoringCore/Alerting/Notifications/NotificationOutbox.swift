@@ -40,7 +40,7 @@ struct NotificationOutbox: Sendable {
 
   /// Queues a message for each group that has changed since its last notification, or is due for a
   /// repeat. Returns whether any state changed that must be saved.
-  mutating func update(
+  mutating func queueNotifications(
     to current: [Labels: AlertGroup], for integration: ReceiverIntegration, externalURL: String,
     now: Int64
   ) -> Bool {
@@ -72,9 +72,9 @@ struct NotificationOutbox: Sendable {
     queuedBytes += message.utf8.count
   }
 
-  /// Returns the message to send now, if any. The caller must then call `removePostedMessage` or
+  /// Returns the message to send now, if any. The caller must then call `removeSentMessage` or
   /// `recordFailure`.
-  mutating func startDuePost(now: Int64) -> String? {
+  mutating func beginSendingDueMessage(now: Int64) -> String? {
     let isClockSetBack = retryAt > now + max(retryMilliseconds, Self.retryMillisecondsMax)
     guard let due, due <= now || isClockSetBack else { return nil }
     isPosting = true
@@ -82,7 +82,7 @@ struct NotificationOutbox: Sendable {
   }
 
   /// Removes the message that was sent. If the server rejected it, `rejection` is the reason.
-  mutating func removePostedMessage(rejection: String? = nil) {
+  mutating func removeSentMessage(rejection: String? = nil) {
     guard isPosting else { return }
     problem = rejection
     queuedBytes -= messages.removeFirst().utf8.count

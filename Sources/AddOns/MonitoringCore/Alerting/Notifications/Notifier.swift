@@ -46,7 +46,9 @@ struct Notifier: Sendable {
   }
 
   /// Queues notifications for the firing alerts. Returns whether the state must be saved again.
-  mutating func update(firing: [(alert: Alert, rule: SourceObjectReference)], now: Int64) -> Bool {
+  mutating func queueNotifications(
+    firing: [(alert: Alert, rule: SourceObjectReference)], now: Int64
+  ) -> Bool {
     var groups: [String: [Labels: NotificationOutbox.AlertGroup]] = [:]
     for (alert, rule) in firing {
       let destinations = routings.flatMap { $0.destinations(of: alert.labels, from: rule) }
@@ -62,15 +64,15 @@ struct Notifier: Sendable {
     // Skip configurations with an invalid root route. They match no alerts, so their firing alerts
     // would be reported as resolved.
     let changes = routings.filter(\.hasRoutes).flatMap(\.integrations).map {
-      outboxes[$0.key, default: NotificationOutbox()].update(
+      outboxes[$0.key, default: NotificationOutbox()].queueNotifications(
         to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)
     }
     return changes.contains(true)
   }
 
-  mutating func startDuePosts(now: Int64) -> [Ruler.Effect] {
+  mutating func beginSendingDueMessages(now: Int64) -> [Ruler.Effect] {
     integrations.compactMap { integration in
-      outboxes[integration.key]?.startDuePost(now: now).map { .post($0, to: integration) }
+      outboxes[integration.key]?.beginSendingDueMessage(now: now).map { .post($0, to: integration) }
     }
   }
 
@@ -84,14 +86,14 @@ struct Notifier: Sendable {
         message: "\(integration.path): \(text)")
     }
     func dropNotification(_ reason: String) -> AlertingWarning {
-      outboxes[integration.key]?.removePostedMessage(rejection: reason)
+      outboxes[integration.key]?.removeSentMessage(rejection: reason)
       return warning("\(reason); the notification was dropped")
     }
     let reason: String
     var retryAfter: Duration?
     switch result {
     case .status(200..<300), .delivered:
-      outboxes[integration.key]?.removePostedMessage()
+      outboxes[integration.key]?.removeSentMessage()
       return nil
     case .status(let status) where Self.permanentStatuses.contains(status):
       return dropNotification("the webhook returned HTTP status \(status)")

@@ -3,14 +3,14 @@ public import PromQL
 /// One evaluation of a rule group. It is self-contained, so that any thread may run it.
 public struct GroupEvaluation: Sendable {
   let group: RuleGroup
-  let before: GroupState
+  let before: RuleGroupState
   /// The evaluation time, in milliseconds since 1970.
   let time: Int64
   let externalURL: String
 
   public struct Outcome: Sendable {
     let groupKey: String
-    let state: GroupState
+    let state: RuleGroupState
     let samples: [(labels: Labels, sample: Sample)]
   }
 
@@ -23,7 +23,7 @@ public struct GroupEvaluation: Sendable {
   /// that fails keeps its alerts unchanged.
   public func run(over stored: some SeriesSource) -> Outcome {
     var source = OverlaySeriesSource(stored: stored, time: queryTime)
-    var state = GroupState(evaluatedAt: time)
+    var state = RuleGroupState(evaluatedAt: time)
     for rule in group.rules {
       var ruleState = before.rules[rule.key] ?? RuleState()
       do {
@@ -55,14 +55,14 @@ public struct GroupEvaluation: Sendable {
       let added = rule.labels.overridden(by: [Labels.metricName: rule.name])
       let values = vector.map { ($0.labels.overridden(by: added), $0.samples[0].value) }
       for (labels, _) in values { try budget.consume(labels.byteCount) }
-      try Self.checkDistinct(values.map(\.0))
+      try Self.checkLabelSetsAreUnique(values.map(\.0))
       return values
     }
     let query = querier(over: source)
     let found = try vector.map {
       try makeAlert(named: rule.name, compiled, for: $0, query: query, budget: &budget)
     }
-    try Self.checkDistinct(found.map(\.labels))
+    try Self.checkLabelSetsAreUnique(found.map(\.labels))
     alerts = Alert.updatedAlerts(alerts, found: found, by: compiled, at: time)
     return alerts.map { ($0.series, 1) }
   }
@@ -112,7 +112,7 @@ public struct GroupEvaluation: Sendable {
     }
   }
 
-  private static func checkDistinct(_ labels: [Labels]) throws(RuleFailure) {
+  private static func checkLabelSetsAreUnique(_ labels: [Labels]) throws(RuleFailure) {
     guard Set(labels).count == labels.count else { throw .sameLabels }
   }
 }

@@ -49,7 +49,7 @@ struct MonitoringRule: Sendable {
     }
     var compiled = CompiledRule(
       query: try rule["expr"].parsed { try Query($0) },
-      link: Template.tableLink(to: rule["expr"].text),
+      link: Template.queryPagePath(to: rule["expr"].text),
       forMilliseconds: try rule["for"].milliseconds() ?? 0,
       keepFiringMilliseconds: try rule["keep_firing_for"].milliseconds() ?? 0)
     guard [.scalar, .vector].contains(compiled.query.type) else {

@@ -33,7 +33,7 @@ struct OverlaySeriesSource: SeriesSource {
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
     _ visit: (Labels, [Sample]) throws -> Void
   ) throws {
-    var unvisited = freshSamples(matching: matchers, in: times)
+    var unvisited = overlaySamples(matching: matchers, in: times)
     try stored.forEachSeries(matching: matchers, in: times) { labels, samples in
       guard let sample = unvisited.removeValue(forKey: labels) else {
         return try visit(labels, samples)
@@ -45,10 +45,10 @@ struct OverlaySeriesSource: SeriesSource {
 
   func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) throws -> [Labels] {
     let known = try stored.labels(matching: matchers, in: times)
-    return Array(Set(known).union(freshSamples(matching: matchers, in: times).keys))
+    return Array(Set(known).union(overlaySamples(matching: matchers, in: times).keys))
   }
 
-  private func freshSamples(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>)
+  private func overlaySamples(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>)
     -> [Labels: Sample]
   {
     guard times.contains(time) else { return [:] }

@@ -26,7 +26,7 @@ struct RuleGroup: Sendable {
         groups.append(RuleGroup(field, origin: SourceObjectReference(object), errors: &errors))
       } else {
         let fieldError = field["name"].error("each group must have a unique name")
-        errors.append(fieldError.withConsequence("This group is not evaluated"))
+        errors.append(fieldError.appendingExplanation("This group is not evaluated"))
       }
     }
     return groups

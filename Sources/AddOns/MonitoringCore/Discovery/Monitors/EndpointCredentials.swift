@@ -8,9 +8,9 @@ import Objects
 struct EndpointCredentials {
   private let endpoint: JSONValue
   private let objects: ClusterObjects
-  private var references: [Purpose: Reference] = [:]
+  private var references: [CredentialKind: Reference] = [:]
 
-  private enum Purpose { case username, password, token, ca, certificate, key, url }
+  private enum CredentialKind { case username, password, token, ca, certificate, key, url }
 
   private struct Reference {
     let kind: String
@@ -66,11 +66,11 @@ struct EndpointCredentials {
       throw DiscoveryError(
         "\(field) contains a line break or another invalid character; use only printable ASCII")
     }
-    if let ca = try value(.ca) { settings.tls.trust = .pem(ca) }
+    if let ca = try readCredential(.ca) { settings.tls.trust = .pem(ca) }
     if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true {
       settings.tls.trust = .skipVerification
     }
-    switch (try value(.certificate), try value(.key)) {
+    switch (try readCredential(.certificate), try readCredential(.key)) {
     case (let certificate?, let key?):
       settings.tls.identity = .pem(Bytes(joining: [certificate, "\n", key]))
     case (nil, nil): break
@@ -78,27 +78,27 @@ struct EndpointCredentials {
     }
   }
 
-  func password() throws(DiscoveryError) -> String? { try trimmedValue(.password) }
-  func url() throws(DiscoveryError) -> String? { try trimmedValue(.url) }
+  func password() throws(DiscoveryError) -> String? { try readTrimmedCredential(.password) }
+  func url() throws(DiscoveryError) -> String? { try readTrimmedCredential(.url) }
 
   private func authorizationHeader() throws(DiscoveryError) -> String? {
-    if let username = try trimmedValue(.username) {
-      let password = try trimmedValue(.password) ?? ""
+    if let username = try readTrimmedCredential(.username) {
+      let password = try readTrimmedCredential(.password) ?? ""
       return "Basic " + Base64.encode(Bytes(username + ":" + password))
     }
     let type = endpoint.stringAtPath("authorization", "type")
-    return try trimmedValue(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
+    return try readTrimmedCredential(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
   }
 
   /// Returns a value without trailing line breaks, which a Secret created from a file often has by
   /// accident.
-  private func trimmedValue(_ purpose: Purpose) throws(DiscoveryError) -> String? {
-    guard var text = try value(purpose)?.text else { return nil }
+  private func readTrimmedCredential(_ purpose: CredentialKind) throws(DiscoveryError) -> String? {
+    guard var text = try readCredential(purpose)?.text else { return nil }
     while text.last?.isNewline == true { text.removeLast() }
     return text
   }
 
-  private func value(_ purpose: Purpose) throws(DiscoveryError) -> Bytes? {
+  private func readCredential(_ purpose: CredentialKind) throws(DiscoveryError) -> Bytes? {
     guard let reference = references[purpose] else { return nil }
     guard let object = objects.objects(at: reference.path)?.first else {
       throw DiscoveryError(

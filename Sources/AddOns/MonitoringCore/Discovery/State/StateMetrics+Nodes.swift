@@ -5,7 +5,8 @@ extension StateMetrics {
   mutating func add(namespace: CoreV1.Namespace) {
     beginObject(
       namespace.metadata, kind: "namespace", identity: [("namespace", namespace.metadata.name)])
-    add("status_phase", label: ("phase", namespace.status.phase), among: ["Active", "Terminating"])
+    addStateSetSeries(
+      "status_phase", label: ("phase", namespace.status.phase), among: ["Active", "Terminating"])
   }
 
   mutating func add(node: CoreV1.Node) {

@@ -18,7 +18,7 @@ extension StateMetrics {
     addSeries("info", infoLabels)
     add(owners: metadata.ownerReferences)
     addSeries("start_time", time: status.startTime)
-    add("status_phase", label: ("phase", status.phase), among: Self.phases)
+    addStateSetSeries("status_phase", label: ("phase", status.phase), among: Self.phases)
     let conditions = status.conditions
     add("status_ready", condition: conditions["Ready"])
     add("status_scheduled", condition: conditions["PodScheduled"])

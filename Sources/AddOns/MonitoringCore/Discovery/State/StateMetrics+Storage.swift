@@ -9,7 +9,7 @@ extension StateMetrics {
     beginObject(claim.metadata, kind: "persistentvolumeclaim")
     let storageClass = ("storageclass", spec.storageClassName ?? "")
     addSeries("info", [storageClass, ("volumename", spec.volumeName)])
-    add("status_phase", label: ("phase", claim.status.phase), among: Self.claimPhases)
+    addStateSetSeries("status_phase", label: ("phase", claim.status.phase), among: Self.claimPhases)
     addSeries("resource_requests_storage_bytes", quantity: spec.resources.requests["storage"])
     for mode in spec.accessModes { addSeries("access_mode", [("access_mode", mode)]) }
   }
@@ -17,7 +17,8 @@ extension StateMetrics {
   mutating func add(volume: CoreV1.PersistentVolume) {
     beginObject(volume.metadata, kind: "persistentvolume")
     addSeries("info", [("storageclass", volume.spec.storageClassName)])
-    add("status_phase", label: ("phase", volume.status.phase), among: Self.volumePhases)
+    addStateSetSeries(
+      "status_phase", label: ("phase", volume.status.phase), among: Self.volumePhases)
     addSeries("capacity_bytes", quantity: volume.spec.capacity["storage"])
     if let claim = volume.spec.claimRef {
       addSeries("claim_ref", [("claim_namespace", claim.namespace), ("name", claim.name)])

@@ -12,20 +12,20 @@ public struct StateMetrics {
 
   public static func renderMetrics(of objects: ClusterObjects) -> Bytes {
     var state = StateMetrics()
-    objects.views(of: .namespaces).forEach { state.add(namespace: $0) }
-    objects.views(of: .nodes).forEach { state.add(node: $0) }
-    objects.views(of: .pods).forEach { state.add(pod: $0) }
-    objects.views(of: .deployments).forEach { state.add(deployment: $0) }
-    objects.views(of: .replicaSets).forEach { state.add(replicaSet: $0) }
-    objects.views(of: .statefulSets).forEach { state.add(statefulSet: $0) }
-    objects.views(of: .daemonSets).forEach { state.add(daemonSet: $0) }
-    objects.views(of: .jobs).forEach { state.add(job: $0) }
-    objects.views(of: .cronJobs).forEach { state.add(cronJob: $0) }
-    objects.views(of: .autoscalers).forEach { state.add(autoscaler: $0) }
-    objects.views(of: .disruptionBudgets).forEach { state.add(disruptionBudget: $0) }
-    objects.views(of: .quotas).forEach { state.add(quota: $0) }
-    objects.views(of: .claims).forEach { state.add(claim: $0) }
-    objects.views(of: .volumes).forEach { state.add(volume: $0) }
+    objects.typedObjects(of: .namespaces).forEach { state.add(namespace: $0) }
+    objects.typedObjects(of: .nodes).forEach { state.add(node: $0) }
+    objects.typedObjects(of: .pods).forEach { state.add(pod: $0) }
+    objects.typedObjects(of: .deployments).forEach { state.add(deployment: $0) }
+    objects.typedObjects(of: .replicaSets).forEach { state.add(replicaSet: $0) }
+    objects.typedObjects(of: .statefulSets).forEach { state.add(statefulSet: $0) }
+    objects.typedObjects(of: .daemonSets).forEach { state.add(daemonSet: $0) }
+    objects.typedObjects(of: .jobs).forEach { state.add(job: $0) }
+    objects.typedObjects(of: .cronJobs).forEach { state.add(cronJob: $0) }
+    objects.typedObjects(of: .autoscalers).forEach { state.add(autoscaler: $0) }
+    objects.typedObjects(of: .disruptionBudgets).forEach { state.add(disruptionBudget: $0) }
+    objects.typedObjects(of: .quotas).forEach { state.add(quota: $0) }
+    objects.typedObjects(of: .claims).forEach { state.add(claim: $0) }
+    objects.typedObjects(of: .volumes).forEach { state.add(volume: $0) }
     return state.page.take()
   }
 
@@ -67,7 +67,7 @@ public struct StateMetrics {
 
   /// Adds a series for each choice. The one that matches the label's value is 1, and the others are
   /// 0.
-  mutating func add(
+  mutating func addStateSetSeries(
     _ name: String, _ labels: Pairs = [], label: (name: String, value: String),
     among choices: [String]
   ) {
@@ -100,12 +100,13 @@ public struct StateMetrics {
   /// Adds the status of one condition, if the object has it.
   mutating func add(_ name: String, condition: Condition?) {
     guard let condition else { return }
-    add(name, label: ("condition", condition.status.lowercased()), among: Self.conditionStatuses)
+    addStateSetSeries(
+      name, label: ("condition", condition.status.lowercased()), among: Self.conditionStatuses)
   }
 
   mutating func add(conditions: [Condition]) {
     for condition in conditions {
-      add(
+      addStateSetSeries(
         "status_condition", [("condition", condition.type)],
         label: ("status", condition.status.lowercased()), among: Self.conditionStatuses)
     }

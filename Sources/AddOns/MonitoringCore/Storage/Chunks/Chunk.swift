@@ -12,11 +12,11 @@ struct Chunk {
   private var count = 0
   private var firstTime: Int64 = 0
   private var lastTime: Int64 = 0
-  private var closedRuns: [TimeStepRun] = []
-  private var run = TimeStepRun()
+  private var closedRuns: [RepeatedTimeDelta] = []
+  private var run = RepeatedTimeDelta()
   private var values = ChunkBitWriter()
 
-  private struct TimeStepRun {
+  private struct RepeatedTimeDelta {
     var step: Int64 = 0
     var count = 0
   }
@@ -30,7 +30,7 @@ struct Chunk {
 
   /// Adds a sample that is later than the last one, and returns the encoded bits of its value.
   mutating func append(_ sample: Sample) -> ValueCodec.Code {
-    if count == 0 { firstTime = sample.time } else { addTimeStep(sample.time - lastTime) }
+    if count == 0 { firstTime = sample.time } else { addTimeDelta(sample.time - lastTime) }
     lastTime = sample.time
     count += 1
     let code = codec.encode(sample.value)
@@ -38,10 +38,10 @@ struct Chunk {
     return code
   }
 
-  private mutating func addTimeStep(_ step: Int64) {
+  private mutating func addTimeDelta(_ step: Int64) {
     if step != run.step {
       if run.count > 0 { closedRuns.append(run) }
-      run = TimeStepRun(step: step)
+      run = RepeatedTimeDelta(step: step)
     }
     run.count += 1
   }
@@ -71,7 +71,7 @@ struct Chunk {
       let last = first + Int64(try reader.readNumber(atMost: timeMax))
       var body = FieldReader(try reader.readLengthPrefixed())
       guard times.overlaps(first...last) else { continue }
-      let runs = [TimeStepRun(step: first, count: 1)] + (try readRuns(from: &body))
+      let runs = [RepeatedTimeDelta(step: first, count: 1)] + (try readTimeDeltas(from: &body))
       var values = ChunkBitReader(body.rest)
       var codec = ValueCodec()
       var time: Int64 = 0
@@ -85,11 +85,12 @@ struct Chunk {
     }
   }
 
-  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [TimeStepRun]
+  private static func readTimeDeltas(from reader: inout FieldReader) throws(FormatError)
+    -> [RepeatedTimeDelta]
   {
     try reader.readList { reader throws(FormatError) in
       let step = try reader.readNumber(atMost: timeMax)
-      return TimeStepRun(step: Int64(step), count: try reader.readNumber(atMost: samplesMax))
+      return RepeatedTimeDelta(step: Int64(step), count: try reader.readNumber(atMost: samplesMax))
     }
   }
 }

@@ -43,7 +43,7 @@ struct ValueCodec {
     if symbol == Self.newUnit {
       let unit = SampleValueUnit(code: UInt8(try reader.readBits(SampleValueUnit.codeBits)))
       let width = Int(try reader.readBits(Self.widthBits))
-      restart(in: unit, at: Int64(zigzag: try reader.readNumber(width: width)))
+      resetPrediction(in: unit, at: Int64(zigzag: try reader.readNumber(width: width)))
     } else {
       let width = usualWidth + Int(Int64(zigzag: symbol - 1))
       let error = Int64(zigzag: try reader.readNumber(width: width))
@@ -56,7 +56,7 @@ struct ValueCodec {
 
   private mutating func encodeInNewUnit(_ value: Double) -> Code {
     let (unit, count) = SampleValueUnit.largestUnit(for: value)
-    restart(in: unit, at: count)
+    resetPrediction(in: unit, at: count)
     let name = BitString(value: UInt64(unit.code), count: SampleValueUnit.codeBits)
     let width = BitString(value: UInt64(count.zigzag.width), count: Self.widthBits)
     return (
@@ -65,7 +65,7 @@ struct ValueCodec {
     )
   }
 
-  private mutating func restart(in unit: SampleValueUnit, at count: Int64) {
+  private mutating func resetPrediction(in unit: SampleValueUnit, at count: Int64) {
     self = ValueCodec()
     self.unit = unit
     last = count

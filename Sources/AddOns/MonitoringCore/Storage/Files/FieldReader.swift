@@ -30,10 +30,10 @@ struct FieldReader {
     return Int(number)
   }
 
-  mutating func readDifference() throws(FormatError) -> Int64 { Int64(zigzag: try readVarint()) }
+  mutating func readZigzagVarint() throws(FormatError) -> Int64 { Int64(zigzag: try readVarint()) }
 
   mutating func readLengthPrefixed() throws(FormatError) -> Bytes {
-    do { return try reader.readPrefixed() } catch { throw .damaged }
+    do { return try reader.readLengthPrefixed() } catch { throw .damaged }
   }
 
   /// Reads a count and then that many items, each of which has at least one byte.

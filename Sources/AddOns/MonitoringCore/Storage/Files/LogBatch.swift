@@ -11,10 +11,10 @@ import PromQL
 /// The bits are the same as in the chunks, which makes the log as small as a block.
 struct LogBatch {
   var newSeries: [Labels] = []
-  private var runs: [RowRun] = []
+  private var runs: [RowRange] = []
   private var values = ChunkBitWriter()
 
-  private struct RowRun {
+  private struct RowRange {
     var time: Int64 = 0
     var firstRow = 0
     var count = 0
@@ -29,7 +29,7 @@ struct LogBatch {
     if let last = runs.last, last.time == time, last.endRow == row {
       runs[runs.count - 1].count += 1
     } else {
-      runs.append(RowRun(time: time, firstRow: row, count: 1))
+      runs.append(RowRange(time: time, firstRow: row, count: 1))
     }
   }
 
@@ -37,7 +37,7 @@ struct LogBatch {
     var (fields, checked) = (ByteBuffer(), ByteBuffer())
     fields.write(prefixed: SeriesLabelIndex(newSeries).encoded)
     fields.write(number: runs.count)
-    for (previous, run) in zip([RowRun()] + runs, runs) {
+    for (previous, run) in zip([RowRange()] + runs, runs) {
       fields.write(difference: run.time - previous.time)
       fields.write(difference: Int64(run.firstRow - previous.endRow))
       fields.write(number: run.count)
@@ -52,7 +52,7 @@ struct LogBatch {
     var reader = try FieldReader(checking: try log.readLengthPrefixed())
     let index = try SeriesLabelIndex(decoding: try reader.readLengthPrefixed())
     for labels in index.labels(of: Array(0..<index.count)) { _ = head.addSeries(labels) }
-    let runs = try readRuns(from: &reader, rowCount: head.count)
+    let runs = try readRowRanges(from: &reader, rowCount: head.count)
     var values = ChunkBitReader(reader.rest)
     for run in runs {
       for row in run.firstRow..<run.endRow {
@@ -63,13 +63,13 @@ struct LogBatch {
     }
   }
 
-  private static func readRuns(from reader: inout FieldReader, rowCount: Int)
-    throws(FormatError) -> [RowRun]
+  private static func readRowRanges(from reader: inout FieldReader, rowCount: Int)
+    throws(FormatError) -> [RowRange]
   {
-    var run = RowRun()
+    var run = RowRange()
     return try reader.readList { reader throws(FormatError) in
-      run.time &+= try reader.readDifference()
-      run.firstRow = run.endRow &+ Int(try reader.readDifference())
+      run.time &+= try reader.readZigzagVarint()
+      run.firstRow = run.endRow &+ Int(try reader.readZigzagVarint())
       guard (0..<rowCount).contains(run.firstRow) else { throw .damaged }
       run.count = try reader.readNumber(atMost: rowCount - run.firstRow)
       return run

@@ -68,7 +68,7 @@ struct BlockSearch {
     throws(FormatError) -> [(labels: Labels, bytes: Range<Int>)]
   {
     var table = try FieldReader(checking: bytes)
-    let selection = try selection(from: try table.readLengthPrefixed(), of: metric.name)
+    let selection = try matchingRows(from: try table.readLengthPrefixed(), of: metric.name)
     var range = metric.table
     let ranges = try table.readList { table throws(FormatError) in
       range = range.upperBound..<range.upperBound + (try table.readNumber())
@@ -78,7 +78,7 @@ struct BlockSearch {
     return zip(selection.labels, selection.rows).map { ($0, ranges[$1]) }
   }
 
-  private mutating func selection(from encoded: Bytes, of name: Bytes)
+  private mutating func matchingRows(from encoded: Bytes, of name: Bytes)
     throws(FormatError) -> RowSelection
   {
     if let last = lastSelections[name], last.index == encoded { return last }

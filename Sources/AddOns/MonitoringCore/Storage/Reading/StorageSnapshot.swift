@@ -30,10 +30,10 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     reader.failures.withLock { $0 }.valuesByKey
   }
 
-  public func headContents() -> HeadContents {
+  public func headBlockSummary() -> HeadBlockSummary {
     let head = heads[heads.count - 1]
     let rows = (0..<head.count).map { head[$0] }
-    return HeadContents(
+    return HeadBlockSummary(
       series: rows.map(\.labels), chunkCount: rows.reduce(0) { $0 + $1.chunkCount },
       times: head.times)
   }

@@ -36,7 +36,7 @@ struct ClaimRestore {
   )
     async throws
   {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     try plan.requireControlPlane()
     guard archive.manifest.cluster == plan.token else {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
@@ -45,7 +45,7 @@ struct ClaimRestore {
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     try await access.withStore { store in
       let transfer = try await ClaimTransfer(
-        claims, to: values.givenText("node"), access: access, store: store, steps: steps)
+        claims, to: values.nonEmptyText("node"), access: access, store: store, steps: steps)
       let uploads = try await transfer.startUploads()
       try askForConfirmation(archive, pods: try await transfer.requireRestartablePods())
       var receivers: [VolumeUpload] = []
@@ -58,7 +58,9 @@ struct ClaimRestore {
         case .end: receivers = []
         }
       }
-      try await transfer.switchClaims(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
+      try await transfer.switchClaimsToTargetNode(uploads) {
+        saved[$0.claim]?.name ?? $0.volume.name
+      }
     }
     steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }

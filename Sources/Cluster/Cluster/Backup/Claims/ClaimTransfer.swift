@@ -29,7 +29,7 @@ struct ClaimTransfer {
   private let id = Hex.encode(SecureRandom.bytes(8))
 
   private var objects: DirectObjectClient { DirectObjectClient(client: store.client) }
-  private var pods: ClaimPods { ClaimPods(claims: items.map(\.claim), store: store) }
+  private var pods: PodsUsingClaims { PodsUsingClaims(claims: items.map(\.claim), store: store) }
 
   /// If `node` is nil, each claim stays on its node.
   init(
@@ -98,7 +98,7 @@ struct ClaimTransfer {
   func requireRestartablePods() async throws -> [String] {
     let users = try await pods.list()
     for pod in users {
-      let title = ClaimPods.displayName(of: pod)
+      let title = PodsUsingClaims.displayName(of: pod)
       guard pod.meta.controller != nil else {
         throw CommandError(
           "the pod \(title) uses the volume, and has no controller that would replace it",
@@ -109,7 +109,7 @@ struct ClaimTransfer {
           "the pod \(title) uses the volume, and its deletion could fail the Job \(job.name)",
           advice: "wait for the Job, or suspend it")
       }
-      let claims = ClaimPods.claims(of: pod)
+      let claims = PodsUsingClaims.claims(of: pod)
       guard let item = items.first(where: { claims.contains($0.claim) }) else { continue }
       if item.source != item.target,
         let reason = try await schedulingConflict(of: pod, on: item.target)
@@ -127,7 +127,7 @@ struct ClaimTransfer {
           advice: "name that PVC too")
       }
     }
-    return users.map(ClaimPods.displayName)
+    return users.map(PodsUsingClaims.displayName)
   }
 
   /// Returns why the scheduler would never choose the node. Free resources can still change.
@@ -154,7 +154,7 @@ struct ClaimTransfer {
 
   /// Returns the claim's data on the target node if the source node has no data or was removed.
   /// This happens after restoring a backup that was taken before the claim was moved.
-  func dataOnlyOnTarget(of item: ClaimMove) async throws -> NodeDirectory.RestoredVolume? {
+  func findDataOnlyOnTargetNode(of item: ClaimMove) async throws -> NodeDirectory.RestoredVolume? {
     func inspectVolume(on node: String) async throws -> NodeDirectory.RestoredVolume? {
       .init(try await agentClient(of: node).send("inspect", volume: item.volume.name, [:]))
     }
@@ -165,7 +165,7 @@ struct ClaimTransfer {
 
   /// Stops the pods, and switches each claim to its `existing` data or to the uploaded data.
   /// `complete` sends the rest of the upload, and returns the volume's name in the archive.
-  func switchClaims(
+  func switchClaimsToTargetNode(
     _ uploads: [ClaimName: VolumeUpload], existing: [ClaimName: NodeDirectory.RestoredVolume] = [:],
     complete: (ClaimMove) async throws -> String
   ) async throws {
@@ -193,17 +193,17 @@ struct ClaimTransfer {
       try await requireExclusiveUse()
       for (item, data) in installed { try await relocateVolume(item, to: data) }
     } catch {
-      if !mayBeMixed, (try? await unblockVolumes(onlyOwn: true)) != nil { throw error }
+      if !mayBeMixed, (try? await unblockVolumeScheduling(onlyOwn: true)) != nil { throw error }
       printError("Warning: pods that use these PVCs may stay Pending until this command succeeds")
       throw error
     }
     for item in items where item.source != item.target && existing[item.claim] == nil {
-      await discardSource(of: item)
+      await deleteSourceData(of: item)
     }
   }
 
   /// Lets pods use the volumes again on their current nodes.
-  func unblockVolumes(onlyOwn: Bool) async throws {
+  func unblockVolumeScheduling(onlyOwn: Bool) async throws {
     var failure: (any Error)?
     for item in items {
       do {
@@ -239,14 +239,14 @@ struct ClaimTransfer {
   private func requireExclusiveUse() async throws {
     for item in items {
       let volume = try await currentVolume(item)
-      try volume.requireBlocked(by: id)
+      try volume.requireSchedulingBlocked(by: id)
       guard volume.node == item.source else {
         throw CommandError("another command has moved the PVC \(item.claim)")
       }
     }
     guard let pod = try await pods.list().first else { return }
     throw CommandError(
-      "the pod \(ClaimPods.displayName(of: pod)) has started to use the volume",
+      "the pod \(PodsUsingClaims.displayName(of: pod)) has started to use the volume",
       advice: "scale its workload to 0, then run the command again")
   }
 
@@ -262,7 +262,7 @@ struct ClaimTransfer {
     }
   }
 
-  private func discardSource(of item: ClaimMove) async {
+  private func deleteSourceData(of item: ClaimMove) async {
     do {
       try await agentClient(of: item.source).send("discard", volume: item.volume.name, [:])
     } catch {

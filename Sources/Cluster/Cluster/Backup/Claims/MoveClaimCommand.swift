@@ -14,7 +14,9 @@ extension Command {
   } runOnCluster: { values, plan, directory, loop in
     let claims = try ClaimName.parse(values.operands)
     guard !claims.isEmpty else { throw InvalidFlagError("expected a PVC, as NAMESPACE/NAME") }
-    guard let node = values.givenText("node") else { throw InvalidFlagError("--node is required") }
+    guard let node = values.nonEmptyText("node") else {
+      throw InvalidFlagError("--node is required")
+    }
     try plan.requireControlPlane()
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let steps = StepPrinter()
@@ -29,7 +31,7 @@ extension Command {
         try await makeTransfer(of: moving.map(\.claim)).moveClaims(
           isConfirmed: values.boolean("yes"))
       }
-      try await makeTransfer(of: staying.map(\.claim)).unblockVolumes(onlyOwn: false)
+      try await makeTransfer(of: staying.map(\.claim)).unblockVolumeScheduling(onlyOwn: false)
       for item in staying {
         steps.printStep("volume", "\(item.claim) is on \(node), and pods can use it")
       }
@@ -42,7 +44,7 @@ extension ClaimTransfer {
   fileprivate func moveClaims(isConfirmed: Bool) async throws {
     var existing: [ClaimName: NodeDirectory.RestoredVolume] = [:]
     for item in items {
-      existing[item.claim] = try await dataOnlyOnTarget(of: item)
+      existing[item.claim] = try await findDataOnlyOnTargetNode(of: item)
       if existing[item.claim] == nil {
         _ = try await agentClient(of: item.source)
       } else {
@@ -57,7 +59,7 @@ extension ClaimTransfer {
         "the move", which: "stops the pods \(pods.joined(separator: ", ")) until the data is copied"
       )
     }
-    try await switchClaims(uploads, existing: existing) { item in
+    try await switchClaimsToTargetNode(uploads, existing: existing) { item in
       _ = try await agentClient(of: item.source).download(item.volume.name) {
         try uploads[item.claim]?.write($0)
       }

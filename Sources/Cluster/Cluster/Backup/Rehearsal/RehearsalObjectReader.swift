@@ -54,7 +54,7 @@ struct RehearsalObjectReader {
         separator: "/")
     }
     self.claims = claims
-    let unreadable = try await probe.faults(of: server).unreadableKeys
+    let unreadable = try await probe.readFaultMetrics(of: server).unreadableKeys
     guard unreadable == 0 else {
       throw CommandError("the API server cannot decode \(unreadable) of the stored keys")
     }

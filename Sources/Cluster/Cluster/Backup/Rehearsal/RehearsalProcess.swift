@@ -23,9 +23,9 @@ enum RehearsalProcess {
     + #"echo 1000 > /proc/self/oom_score_adj; exec "$@""#
 
   /// Blocks until the rehearsal has ended.
-  static func run(_ source: BackupSource, printsSteps: Bool) throws -> RehearsalResult {
+  static func run(_ source: UnverifiedBackupFile, printsSteps: Bool) throws -> TestRestoreResult {
     guard let unshare = Process.findExecutable("unshare", path: SubprocessResult.searchPath) else {
-      return RehearsalResult(.skipped, "unshare was not found; install the util-linux package")
+      return TestRestoreResult(.skipped, "unshare was not found; install the util-linux package")
     }
     let secret = try Files.makeSealedExecutable(
       source.passphrase?.contents ?? Bytes(), named: "passphrase")
@@ -51,12 +51,12 @@ enum RehearsalProcess {
     let errors = try reader.readToEnd().text
     let exit = try process.wait()
     let lastLine = Bytes(String(errors.split(byte: "\n").last ?? ""))
-    if let result = RehearsalResult(try? JSONValue(parsing: lastLine)) { return result }
+    if let result = TestRestoreResult(try? JSONValue(parsing: lastLine)) { return result }
     if ["unshare:", "mount:", "sh:"].contains(where: errors.hasPrefix) {
-      return RehearsalResult(
+      return TestRestoreResult(
         .skipped, "cannot create namespaces; run as root with CAP_SYS_ADMIN: \(errors)")
     }
-    return RehearsalResult(.failed, "the process exited with code \(exit.shellCode): \(errors)")
+    return TestRestoreResult(.failed, "the process exited with code \(exit.shellCode): \(errors)")
   }
 
   static let command = Command(
@@ -66,7 +66,7 @@ enum RehearsalProcess {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
-        let result: RehearsalResult
+        let result: TestRestoreResult
         do {
           let (secret, steps) = (try Files.read(passphrase), StepPrinter())
           let backup = try BackupArchive(
@@ -76,7 +76,7 @@ enum RehearsalProcess {
             archive: backup, directory: ClusterDirectory(directory), loop: loop, steps: steps
           ).run()
         } catch {
-          result = RehearsalResult(.failed, "\(error)")
+          result = TestRestoreResult(.failed, "\(error)")
         }
         printError(result.json.text())
         return 0
@@ -85,7 +85,7 @@ enum RehearsalProcess {
   }
 }
 
-extension RehearsalResult {
+extension TestRestoreResult {
   init(_ outcome: Outcome, _ message: String) {
     self.init(outcome, time: Machine.wallTime(), message)
   }

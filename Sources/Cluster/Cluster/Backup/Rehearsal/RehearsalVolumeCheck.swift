@@ -24,7 +24,7 @@ struct RehearsalVolumeCheck {
       case .contents(let bytes): try listing?.write(bytes)
       case .end:
         guard let finished = listing.take() else { return }
-        try finished.finish()
+        try finished.closeInputAndWait()
         steps.printStep("volume", "read \(finished.claims)")
       }
     }
@@ -67,7 +67,7 @@ private final class TarListProcess {
     }
   }
 
-  func finish() throws {
+  func closeInputAndWait() throws {
     input = nil
     guard try process.wait() != .exited(code: 0) else { return }
     let reason = try Files.read(Self.errorsFile).text.split(byte: "\n").first ?? ""

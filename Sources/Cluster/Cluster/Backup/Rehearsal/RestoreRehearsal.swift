@@ -11,16 +11,16 @@ struct RestoreRehearsal {
   let loop: EventLoop
   let steps: StepPrinter
 
-  func run() async throws -> RehearsalResult {
+  func run() async throws -> TestRestoreResult {
     let manifest = archive.manifest
     steps.printStep(
       "backup", "verified; written on \(manifest.host) at \(manifest.created.rfc3339)")
-    if let shortage = try memoryShortageMessage() { return RehearsalResult(.skipped, shortage) }
+    if let shortage = try memoryShortageMessage() { return TestRestoreResult(.skipped, shortage) }
     let source = try RestoreTarget.readPlan(in: archive)
     let servers = RehearsalServers(self, source: source)
     defer { servers.stop() }
     try await servers.start()
-    guard !source.isStoreOnly else { return RehearsalResult(.passed, "the store started") }
+    guard !source.isStoreOnly else { return TestRestoreResult(.passed, "the store started") }
     var objects = try RehearsalObjectReader(plan: servers.plan, directory: directory, loop: loop)
     try await objects.readAll()
     steps.printStep("objects", "read \(objects.count) through the API server")
@@ -30,15 +30,15 @@ struct RestoreRehearsal {
     let volumes = try RehearsalVolumeCheck(archive: archive, steps: steps).verifyVolumes()
     let claims = objects.claims.filter { !volumes.contains($0.key) }.values.sorted()
     steps.printHeading("A restore on a new host would lack:")
-    for item in missingItems(from: source, claims: claims) { printOutput("  - " + item) }
+    for item in itemsMissingFromBackup(from: source, claims: claims) { printOutput("  - " + item) }
     let lacking = OmittedVolumes(claims: claims).map { ", without \($0.text)" } ?? ""
-    return RehearsalResult(
+    return TestRestoreResult(
       .passed,
       "\(objects.count) objects and \(volumes.count) \(volumes.count == 1 ? "volume" : "volumes")"
         + lacking)
   }
 
-  private func missingItems(from source: ClusterPlan, claims: [String]) -> [String] {
+  private func itemsMissingFromBackup(from source: ClusterPlan, claims: [String]) -> [String] {
     var items = claims.map { "the data of the PVC \($0)" }
     items += archive.missingFlagFiles(of: source).map {
       "\($0.path), which --\($0.flag) names; create it before the restore"

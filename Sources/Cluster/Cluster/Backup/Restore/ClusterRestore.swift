@@ -27,10 +27,10 @@ struct ClusterRestore {
 
   private func restore() async throws -> RestoreTarget {
     let initialStart = try makeClusterStart(isStoreOnly: false)
-    try initialStart.preflight()
+    try initialStart.runPreflightChecks()
     let lock = try initialStart.acquireLock()
     let existing = try existingPlan()
-    var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
+    var observed = RestoreObservedState(manifest: archive.manifest, now: Machine.wallTime())
     observed.existingCluster = existing?.token
     observed.journal = try directory.readRestoreJournal()
     guard existing == nil || existing?.token == archive.manifest.cluster else {
@@ -75,7 +75,7 @@ struct ClusterRestore {
     case .prepareStore:
       try store.stageMemberData(currentRevision: await currentRevision(of: existing))
     case .stopCluster:
-      try existing.map { ClusterStop(plan: $0, directory: directory, steps: steps) }?.run()
+      try existing.map { ClusterStopper(plan: $0, directory: directory, steps: steps) }?.run()
     case .writeJournal(let journal):
       try Files.update(directory.restoreJournalFile, to: Bytes(journal.json.text() + "\n"))
     case .installFiles:
@@ -99,12 +99,12 @@ struct ClusterRestore {
     }
   }
 
-  private func makeClusterStart(isStoreOnly: Bool) throws -> ClusterStart {
+  private func makeClusterStart(isStoreOnly: Bool) throws -> ClusterStarter {
     var flags = FlagSet(command: "")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     let options: ClusterOptions = isStoreOnly ? try .forStoreUp(flags.parse([])) : try .empty()
-    return ClusterStart(
+    return ClusterStarter(
       directory: directory, loop: loop, options: options, steps: steps, isRestoring: true)
   }
 

@@ -14,7 +14,7 @@ import StoreClient
 struct HostListRestore {
   let plan: ClusterPlan
   let hosts: RestoredHosts
-  let start: ClusterStart
+  let start: ClusterStarter
 
   private var directory: ClusterDirectory { start.directory }
 
@@ -53,9 +53,11 @@ struct HostListRestore {
 
   private func updateHosts(in store: HostStore) async throws {
     let stored = try await store.records().hostList
-    for host in hosts.records(replacing: stored) { _ = try await store.updateHost { _ in host } }
+    for host in hosts.hostRecordsToWrite(replacing: stored) {
+      _ = try await store.updateHost { _ in host }
+    }
     while case let records = try await store.records(),
-      hosts.history.excludingRemoved(records.hostList) != records.hostList
+      hosts.history.excludingRemovedHosts(records.hostList) != records.hostList
     {
       try await store.commit(records.hosts.writes(repeatingRemovalOf: hosts.history))
     }

@@ -54,13 +54,13 @@ struct MemberDataDirectory {
 }
 
 extension ClusterDirectory {
-  func data(of member: ClusterPlan.Member) -> MemberDataDirectory {
+  func memberDataDirectory(of member: ClusterPlan.Member) -> MemberDataDirectory {
     MemberDataDirectory(path: dataPath(of: member.name))
   }
 }
 
 extension ClusterPlan {
   func hasMemberData(in directory: ClusterDirectory) -> Bool {
-    members.contains { directory.data(of: $0).exists }
+    members.contains { directory.memberDataDirectory(of: $0).exists }
   }
 }

@@ -11,7 +11,7 @@ extension DirectObjectClient {
       current.meta.uid == pod.meta.uid
     {
       let options = DeleteOptions(gracePeriodSeconds: graceSeconds)
-      if try await commit(Step([.delete(current, options)]), in: view) { break }
+      if try await commit(WriteStep([.delete(current, options)]), in: view) { break }
     }
   }
 }

@@ -49,7 +49,7 @@ extension Command {
     let steps = StepPrinter()
     let directory = try ClusterDirectory(clusterPath(values))
     let claims = try ClaimRestore(values)
-    let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
+    let source = try UnverifiedBackupFile.open(values.operands[0], values: values, steps: steps)
     if values.boolean("rehearse") {
       let result = try RehearsalProcess.run(source, printsSteps: true)
       try result.requirePassed()
@@ -64,13 +64,13 @@ extension Command {
       try await claims.run(from: archive, in: directory, loop: loop, steps: steps)
       return 0
     }
-    let volumes = try VolumeRestore.index(of: archive, ifSelectedBy: values)
+    let volumes = try VolumeRestore.readVolumeIndex(of: archive, ifSelectedBy: values)
     var restore = ClusterRestore(
       archive: archive, values: values, directory: directory, loop: loop, steps: steps)
     restore.requiresNode = volumes?.volumes.isEmpty == false
     let target = values.boolean("volumes-only") ? nil : try await restore.run()
     if let volumes {
-      let plan = try ClusterPlan.existing(in: directory)
+      let plan = try ClusterPlan.readExisting(in: directory)
       try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
         .run(volumes, from: archive)
     }
@@ -99,7 +99,7 @@ extension RestoreTarget {
       lines += outdated.map { "  keelson addon enable \($0.name)" }
     }
     guard let hosts else { return lines }
-    let others = hosts.history.includingMissing(HostList()).hosts.filter {
+    let others = hosts.history.includingUnregisteredHosts(HostList()).hosts.filter {
       $0.uid != hosts.localHost.uid
     }
     let command = "  keelson up --server \(hosts.localHost.address)"

@@ -23,13 +23,13 @@ extension ClusterDirectory {
 
   /// Implements `keelson up --ignore-restore`.
   func ignoreRestoreConflict() throws {
-    let host = try ClusterPlan.existing(in: self).requireMembership().host
+    let host = try ClusterPlan.readExisting(in: self).requireMembership().host
     guard host.roles.isServer else {
       throw InvalidFlagError("--ignore-restore applies only to store and control plane hosts")
     }
     try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
     // When a restore stops this host, earlier releases record that as a removal of the host.
-    var history = try HostHistory(in: self)
+    var history = try HostMembershipHistory(in: self)
     guard history.removed.contains(host.uid) else { return }
     history.forgetRemoval(of: host.uid)
     try history.save(in: self)

@@ -22,7 +22,7 @@ struct RestorePreflight {
     try preflight.run(towards: nil)
     // This is only a warning, because these nodes may no longer exist if their whole site was lost.
     let routedNodes = try target.oldHosts.filter {
-      try !$0.roles.isServer && !preflight.routerProblems($0.address).isEmpty
+      try !$0.roles.isServer && !preflight.nonLocalPeerProblems($0.address).isEmpty
     }
     guard !routedNodes.isEmpty else { return }
     printError(

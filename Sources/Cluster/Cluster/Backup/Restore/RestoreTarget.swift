@@ -26,7 +26,7 @@ struct RestoreTarget {
     guard (plan.membership == nil) == (source.membership == nil) else {
       throw RestoreRejection.otherKind(isMultiHost: plan.membership != nil)
     }
-    if existing == nil { plan.sharesDirectory = try !directory.foreignPaths().isEmpty }
+    if existing == nil { plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty }
     guard let membership = plan.membership else {
       let hostFlags = ["name", "address", "roles", "api-address", "overlay"]
       if let flag = hostFlags.first(where: values.isGiven) {
@@ -37,7 +37,7 @@ struct RestoreTarget {
     var history = Self.readHostHistory(in: archive, of: source)
     if existing != nil {
       let older = history
-      history = try HostHistory(in: directory)
+      history = try HostMembershipHistory(in: directory)
       history.addUnknownHosts(membership.servers.hosts + [membership.host], backup: older)
     }
     let host = try Self.restoredHost(
@@ -47,8 +47,8 @@ struct RestoreTarget {
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
       : try RestoredHosts(existing: host, history: history, removesServers: isNewHost)
     self.hosts = hosts
-    oldHosts = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
-    var newMembership = try HostPreflight.membership(of: hosts.localHost, in: plan)
+    oldHosts = history.includingUnregisteredHosts(HostList()).hosts.filter { $0.uid != host.uid }
+    var newMembership = try HostPreflight.detectHostMembership(of: hosts.localHost, in: plan)
     newMembership.updateAPISettings(api: membership.api)
     try chooseAPIAddress(&newMembership, values, isNewHost: isNewHost)
     plan.setMembership(newMembership)
@@ -56,7 +56,7 @@ struct RestoreTarget {
       guard isNewHost else {
         throw InvalidFlagError("--overlay applies only to a restore on a new host")
       }
-      plan.network.overlay = try ProxyFlags(values: values).overlay()
+      plan.network.overlay = try ProxyFlags(values: values).overlayMode()
       try plan.checkRoutingFamilies()
     }
     if existing == nil, host.name != membership.host.name {
@@ -84,12 +84,12 @@ struct RestoreTarget {
   }
 
   private static func readHostHistory(in archive: BackupArchive, of source: ClusterPlan)
-    -> HostHistory
+    -> HostMembershipHistory
   {
     func parseClusterFile(_ name: String) -> JSONValue? {
       archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
     }
-    var history = HostHistory(parseClusterFile("pki/host-history.json"))
+    var history = HostMembershipHistory(parseClusterFile("pki/host-history.json"))
     let servers =
       HostList(parseClusterFile("servers.json")) ?? source.membership?.servers ?? HostList()
     history.addUnknownHosts(servers.hosts + [source.membership?.host].compactMap(\.self))

@@ -39,7 +39,7 @@ struct RestoredFiles {
       }
     }
     if let hosts = target.hosts {
-      var replaced = try ReplacedServers(in: directory)
+      var replaced = try PreRestoreServers(in: directory)
       replaced.add(target.oldHosts)
       try replaced.save(in: directory)
       try directory.updateRestoreConflict {

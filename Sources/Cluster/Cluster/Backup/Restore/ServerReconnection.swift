@@ -18,10 +18,10 @@ struct ServerReconnection {
 
   /// Implements `keelson up --server`. Pods keep running unless the host's member or its overlay is
   /// outdated. Copies the server's API virtual IP into `start`.
-  func run(_ values: FlagValues, start: inout ClusterStart) async throws {
+  func run(_ values: FlagValues, start: inout ClusterStarter) async throws {
     guard values.isGiven("server") else { return }
     let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })
-    var plan = try ClusterPlan.existing(in: directory)
+    var plan = try ClusterPlan.readExisting(in: directory)
     let localHost = try plan.requireMembership().host
     let lock = try start.acquireLock()
     let address = try await client.controlPlaneAddress(of: server)
@@ -29,18 +29,18 @@ struct ServerReconnection {
       throw CommandError("--server \(server) is this host", advice: "omit the flag")
     }
     let response = try await fetchServers(from: address, plan)
-    plan = try ClusterPlan.existing(in: directory)
+    plan = try ClusterPlan.readExisting(in: directory)
     start.server = address
     if let api = response["api"], start.change.apiAddress == nil {
       start.change.apiAddress = .some(api["address"]?.string.flatMap { IPv4Address($0) })
     }
     start.steps.printStep("cluster", "verified the control plane host \(address) against the CA")
-    for step in ReconnectionPlan.steps(member: try await memberPlan(of: plan, start: start)) {
+    for step in HostReconnectionPlan.steps(member: try await memberPlan(of: plan, start: start)) {
       switch step {
-      case .stopHost: try ClusterStop(plan: plan, directory: directory, steps: start.steps).run()
+      case .stopHost: try ClusterStopper(plan: plan, directory: directory, steps: start.steps).run()
       case .fetchServers: try await fetchServers(from: address, plan)
       case .moveMemberDataAside:
-        let data = directory.data(of: ClusterPlan.Member(of: localHost))
+        let data = directory.memberDataDirectory(of: ClusterPlan.Member(of: localHost))
         if let previous = try data.moveAside() { start.steps.printStep("previous data", previous) }
       case .restartComponents:
         guard try restartHostAgent() else { continue }
@@ -49,20 +49,20 @@ struct ServerReconnection {
         start.steps.printStep(
           "processes", "\(replaced.count) restarted with the new server addresses")
       case .checkServers:
-        let servers = try ClusterPlan.existing(in: directory).otherServers(with: .controlPlane)
+        let servers = try ClusterPlan.readExisting(in: directory).otherServers(with: .controlPlane)
         guard servers.contains(where: { $0.address == address }) else {
           throw CommandError(.oldServersRunning)
         }
       }
     }
-    try adoptOverlay(in: response, steps: start.steps)
+    try applyOverlaySetting(in: response, steps: start.steps)
     try lock.unlock()
   }
 
   /// Connects a worker node that cannot reach the store to the control plane host at the API
   /// virtual IP, if the node does not know that host yet. Returns the delay before the next check.
-  func followAPIAddress(logger: Logger) async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: directory)
+  func reconnectThroughAPIAddress(logger: Logger) async throws -> Duration? {
+    let plan = try ClusterPlan.readExisting(in: directory)
     // With a single CA, a node could use its serving certificate to impersonate a control plane
     // host.
     guard plan.roles == .node, !plan.hasSingleCA, let membership = plan.membership,
@@ -81,12 +81,12 @@ struct ServerReconnection {
 
   /// Adopts the server's overlay setting. A change stops the host, because the interfaces of
   /// running pods have the MTU of the old overlay.
-  private func adoptOverlay(in response: JSONValue, steps: StepPrinter) throws {
-    var plan = try ClusterPlan.existing(in: directory)
+  private func applyOverlaySetting(in response: JSONValue, steps: StepPrinter) throws {
+    var plan = try ClusterPlan.readExisting(in: directory)
     guard let overlay = response["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
       overlay != plan.network.overlay
     else { return }
-    let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
+    let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
     plan.network.overlay = overlay
     if let problem = plan.routingProblems.first { throw problem }
     try stop.run()
@@ -114,7 +114,9 @@ struct ServerReconnection {
     }
   }
 
-  private func memberPlan(of plan: ClusterPlan, start: ClusterStart) async throws -> MemberPlan? {
+  private func memberPlan(of plan: ClusterPlan, start: ClusterStarter) async throws
+    -> StoreMemberJoinPlan?
+  {
     guard !plan.members.isEmpty, !plan.otherEndpoints.isEmpty else { return nil }
     let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)

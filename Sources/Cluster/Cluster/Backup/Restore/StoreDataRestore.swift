@@ -39,7 +39,7 @@ struct StoreDataRestore {
         snapshot: status.revision, created: archive.manifest.created, current: currentRevision,
         now: Machine.wallTime())
       for member in plan.members {
-        try Files.removeTree(directory.data(of: member).stagingDirectory)
+        try Files.removeTree(directory.memberDataDirectory(of: member).stagingDirectory)
         let flags = restoreFlags(of: member, increase: increase, keyFile: keyFile)
         _ = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
         steps.printStep(
@@ -49,7 +49,7 @@ struct StoreDataRestore {
       }
     } catch {
       for member in plan.members {
-        try? Files.removeTree(directory.data(of: member).stagingDirectory)
+        try? Files.removeTree(directory.memberDataDirectory(of: member).stagingDirectory)
       }
       let reason = "\(error)".replacing(bytes: file.procPath, with: "the store snapshot")
       throw CommandError("cannot restore \(archive.name): \(reason)")
@@ -59,10 +59,10 @@ struct StoreDataRestore {
 
   func replaceMemberData() throws {
     for member in plan.members {
-      if let previous = try directory.data(of: member).moveAside() {
+      if let previous = try directory.memberDataDirectory(of: member).moveAside() {
         steps.printStep("previous data", previous)
       }
-      try directory.data(of: member).installStagedData()
+      try directory.memberDataDirectory(of: member).installStagedData()
     }
   }
 
@@ -72,7 +72,8 @@ struct StoreDataRestore {
     let address = plan.membership?.host.address ?? .loopback
     let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
     return [
-      "--data-dir", directory.data(of: member).stagingDirectory, "--name", member.name,
+      "--data-dir", directory.memberDataDirectory(of: member).stagingDirectory, "--name",
+      member.name,
       "--initial-advertise-peer-urls", member.peerURL(at: address),
       "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
       "--bump-revision", "\(increase)",

@@ -54,14 +54,14 @@ struct S3Backup {
   }
 
   /// Downloads the backup. If the URL is a prefix, it selects the newest backup below it.
-  func download(steps: StepPrinter) throws -> BackupSource {
+  func download(steps: StepPrinter) throws -> UnverifiedBackupFile {
     let source = location.isPrefix ? try newestBackupLocation() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let file = try Self.temporaryFile(in: parent)
     defer { extendLifetime(file) }
     try client.download(source, to: file.procPath, in: parent, steps: steps)
     steps.printStep("s3", "downloaded \(source)")
-    return try BackupSource(path: file.procPath, name: source.description)
+    return try UnverifiedBackupFile(path: file.procPath, name: source.description)
   }
 
   /// Creates an unlinked file, so that the keys in it are removed when this process exits.

@@ -12,7 +12,7 @@ import Transport
 /// Sends signed requests to S3-compatible storage, and retries them after temporary failures. Every
 /// call blocks.
 struct S3Client {
-  private let access: S3Access
+  private let access: S3ConnectionSettings
   private let connections: RegistryConnections
   private let proxies = HTTPProxySettings(environment: Machine.environmentValue)
   private let caFile: MemoryFile?
@@ -48,7 +48,7 @@ struct S3Client {
   private static let timeout = Duration.seconds(120)
   private static let documentBytesMax = 16 << 20
 
-  init(_ access: S3Access) throws {
+  init(_ access: S3ConnectionSettings) throws {
     self.access = access
     caFile = try access.certificateAuthority.map(MemoryFile.init)
     connections = RegistryConnections(

@@ -37,7 +37,7 @@ enum S3Flags {
     return location
   }
 
-  static func accessSettings(_ values: FlagValues) throws -> S3Access {
+  static func accessSettings(_ values: FlagValues) throws -> S3ConnectionSettings {
     guard let id = firstEnvironmentValue("AWS_ACCESS_KEY_ID"),
       let secret = firstEnvironmentValue("AWS_SECRET_ACCESS_KEY")
     else {
@@ -51,15 +51,15 @@ enum S3Flags {
         "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN must be printable ASCII without spaces")
     }
     let region =
-      values.givenText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION")
+      values.nonEmptyText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION")
       ?? "us-east-1"
     guard isRegion(region) else {
       throw InvalidFlagError("--s3-region: expected a region name, such as us-east-1")
     }
     let endpointText =
-      values.givenText("s3-endpoint")
+      values.nonEmptyText("s3-endpoint")
       ?? firstEnvironmentValue("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
-    var access = S3Access(
+    var access = S3ConnectionSettings(
       endpoint: try endpointURL(endpointText ?? "s3.\(region).amazonaws.com"), region: region,
       accessKeyID: id, secretAccessKey: secret)
     access.sessionToken = token
@@ -68,7 +68,7 @@ enum S3Flags {
       throw InvalidFlagError("--s3-virtual-hosted requires an endpoint with a DNS name")
     }
     access.certificateAuthority = try
-      (values.givenText("s3-ca-file") ?? firstEnvironmentValue("AWS_CA_BUNDLE"))
+      (values.nonEmptyText("s3-ca-file") ?? firstEnvironmentValue("AWS_CA_BUNDLE"))
       .map(readCertificates)
     return access
   }

@@ -56,13 +56,13 @@ struct BackupDirectory {
 }
 
 extension ClusterDirectory {
-  /// The default directory for automatic backups. It is one of the `foreignPaths`, so a purge keeps
+  /// The default directory for automatic backups. It is one of the `nonClusterPaths`, so a purge keeps
   /// it if it is older than the cluster.
   var backups: String { path + "/backups" }
 
   /// Returns whether a purge keeps the backups, and prints the result. `isForced` always keeps
   /// them. Otherwise, an interactive user is prompted.
-  func keepsBackupsInPurge(isForced: Bool, steps: StepPrinter) -> Bool {
+  func confirmKeepingBackups(isForced: Bool, steps: StepPrinter) -> Bool {
     guard let names = try? Files.list(backups), !names.isEmpty else { return false }
     var keepsBackups = isForced
     if !keepsBackups, StandardStream.input.isTerminal, StandardStream.output.isTerminal {

@@ -28,7 +28,7 @@ struct BackupList {
     isComplete = true
   }
 
-  mutating func addS3Backups(_ location: S3Location, access: S3Access) throws {
+  mutating func addS3Backups(_ location: S3Location, access: S3ConnectionSettings) throws {
     for object in try S3Client(access).list(location.appending("")) {
       var found = location
       found.key = object.key

@@ -5,7 +5,7 @@ extension BackupSettings {
   var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
   var backupPassphrase: BackupPassphrase? { passphrase.map(BackupPassphrase.init(secret:)) }
 
-  static func warnAboutPause() { printError("Warning: \(pauseMessage); \(pauseFix)") }
+  static func warnBackupsArePaused() { printError("Warning: \(pauseMessage); \(pauseFix)") }
 
   /// Returns the settings that apply on this host. The passphrase defaults to the store encryption
   /// key, so that a backup does not expose the contents of an encrypted store.

@@ -63,7 +63,9 @@ struct BackupSettingsFlags {
       }
       settings.rehearsalInterval = .seconds(interval.components.seconds)
     }
-    if values.isGiven("at") { settings.minuteOfDay = try values.givenText("at").map(minuteOfDay) }
+    if values.isGiven("at") {
+      settings.minuteOfDay = try values.nonEmptyText("at").map(minuteOfDay)
+    }
     let seconds = settings.interval.components.seconds
     if settings.minuteOfDay != nil, max(seconds, 86_400) % min(seconds, 86_400) != 0 {
       throw InvalidFlagError("--at requires an --interval that divides 24h or is a multiple of it")
@@ -101,18 +103,20 @@ struct BackupSettingsFlags {
 
   private func applyStorage(to settings: inout BackupSettings) throws {
     if values.isGiven("directory") {
-      settings.directory = try values.givenText("directory").flatMap(parseBackupDirectory)
+      settings.directory = try values.nonEmptyText("directory").flatMap(parseBackupDirectory)
     }
     if values.isGiven("volumes") { settings.includesVolumes = values.boolean("volumes") }
     if values.isGiven("passphrase-file") {
-      settings.passphrase = try values.givenText("passphrase-file").map {
+      settings.passphrase = try values.nonEmptyText("passphrase-file").map {
         try BackupPassphrase(file: $0).secret
       }
     }
-    if values.givenText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
+    if values.nonEmptyText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
       throw InvalidFlagError("--\(flag) requires --s3 s3://BUCKET/PREFIX")
     }
-    if values.isGiven("s3") { settings.s3 = try values.givenText("s3").map(verifiedS3Destination) }
+    if values.isGiven("s3") {
+      settings.s3 = try values.nonEmptyText("s3").map(verifiedS3Destination)
+    }
     let hasInheritedDestination =
       settings.s3 != nil && !values.isGiven("s3")
       || settings.directory != nil && !values.isGiven("directory")

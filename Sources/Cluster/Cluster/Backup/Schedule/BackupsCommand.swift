@@ -50,7 +50,7 @@ extension Command {
     }
     printOutput(
       try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
-    if stored.settings.isPaused { BackupSettings.warnAboutPause() }
+    if stored.settings.isPaused { BackupSettings.warnBackupsArePaused() }
     if stored.settings.s3 != nil, stored.settings.passphrase == nil {
       let risk =
         try directory.storeKey() == nil
@@ -72,7 +72,7 @@ extension Command {
       printOutput(
         "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
       let record = backup.savedSchedule().record
-      if record.isPaused { BackupSettings.warnAboutPause() }
+      if record.isPaused { BackupSettings.warnBackupsArePaused() }
       success.omittedVolumes?.warn(about: "the backup")
       if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
       for reason in success.omittedData {

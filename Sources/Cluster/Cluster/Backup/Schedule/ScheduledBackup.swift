@@ -22,7 +22,7 @@ struct ScheduledBackup {
 
   /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
   /// for a running one.
-  func run(isForced: Bool) async throws -> BackupRecord.Success? {
+  func run(isForced: Bool) async throws -> HostBackupStatus.Success? {
     // Do not run during an unfinished restore, which has not paused the uploads yet.
     try directory.requireNoInterruptedRestore()
     let lock = try Files.open(lockFile, [.write, .create])
@@ -33,21 +33,21 @@ struct ScheduledBackup {
       try lock.lock()
     }
     var schedule = savedSchedule()
-    var lastRun = StoredBackupRun(access: access)
+    var lastRun = VolumeBackupRunStore(access: access)
     do {
       let success = try await attemptBackup(&schedule, &lastRun, isForced: isForced)
       try save(schedule)
       // Record a failure if volumes could not be copied, so that another host retries. That host
       // may be able to reach their nodes.
       await lastRun.recordResult(hasSucceeded: success?.omittedVolumes?.failure == nil)
-      await publish(schedule.record)
+      await writeStatusToStore(schedule.record)
       return success
     } catch {
       schedule.recordFailure("\(error)", now: Machine.wallTime())
       // The disk may be full. The original error is more important than this one.
       try? save(schedule)
       await lastRun.recordResult(hasSucceeded: false)
-      await publish(schedule.record)
+      await writeStatusToStore(schedule.record)
       throw error
     }
   }
@@ -60,11 +60,11 @@ struct ScheduledBackup {
       stored.settings.isPaused = true
       try await stored.save(to: access)
     }
-    if stored.settings.isPaused { BackupSettings.warnAboutPause() }
+    if stored.settings.isPaused { BackupSettings.warnBackupsArePaused() }
     var schedule = savedSchedule()
     _ = schedule.decideAction(stored.settings, revision: stored.revision, now: Machine.wallTime())
     try save(schedule)
-    await publish(schedule.record)
+    await writeStatusToStore(schedule.record)
   }
 
   /// Whether a backup holds the lock. The saved schedule lists a running backup as interrupted.
@@ -76,12 +76,12 @@ struct ScheduledBackup {
     if let saved, saved.record.host == plan.hostName { return saved }
     let interval = BackupSettings().interval
     return BackupSchedule(
-      BackupRecord(host: plan.hostName, interval: interval, since: Machine.wallTime()))
+      HostBackupStatus(host: plan.hostName, interval: interval, since: Machine.wallTime()))
   }
 
   private func attemptBackup(
-    _ schedule: inout BackupSchedule, _ lastRun: inout StoredBackupRun, isForced: Bool
-  ) async throws -> BackupRecord.Success? {
+    _ schedule: inout BackupSchedule, _ lastRun: inout VolumeBackupRunStore, isForced: Bool
+  ) async throws -> HostBackupStatus.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
     let (settings, now) = (try stored.settings.effectiveSettings(in: directory), Machine.wallTime())
     schedule.recordKeysDigest(try keysDigest())
@@ -111,18 +111,19 @@ struct ScheduledBackup {
     }
     let path = archive.name
     let location = try upload(archive, settings, &schedule.s3Retention)
-    let success = BackupRecord.Success(
+    let success = HostBackupStatus.Success(
       time: series.creationTime(of: BackupDirectory.fileName(of: path)) ?? now,
       location: location ?? path,
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
       omittedData: archive.omittedHostData, isEncrypted: archive.isEncrypted)
     schedule.recordSuccess(success)
-    if schedule.needsRehearsal(settings, now: now) {
+    if schedule.needsTestRestore(settings, now: now) {
       try save(schedule)
-      let source = try BackupSource(path: path, name: path, passphrase: settings.backupPassphrase)
+      let source = try UnverifiedBackupFile(
+        path: path, name: path, passphrase: settings.backupPassphrase)
       let result = try RehearsalProcess.run(source, printsSteps: false)
       steps?.printStep("rehearsal", "\(result.outcome.rawValue): \(result.message)")
-      schedule.finishRehearsal(result)
+      schedule.recordTestRestore(result)
     }
     return success
   }
@@ -211,8 +212,8 @@ struct ScheduledBackup {
   }
 
   /// Writes the backup status to the store if it differs. After a failure, the next check retries.
-  private func publish(_ record: BackupRecord) async {
-    let (key, value) = (Bytes(BackupRecord.key(of: record.host)), Bytes(record.json.text()))
+  private func writeStatusToStore(_ record: HostBackupStatus) async {
+    let (key, value) = (Bytes(HostBackupStatus.key(of: record.host)), Bytes(record.json.text()))
     do {
       try await access.withStore { store in
         guard try await store.client.get(key)?.value != value else { return }

@@ -21,7 +21,7 @@ struct AgentVolumeClient: VolumeBackupSource {
   /// The timeout allows for the node to make its local copy, or to wait for another host's backup.
   private static let copyTimeout = Duration.seconds(3600)
 
-  private final class PartialResponse {
+  private final class ResponseEventBuffer {
     var events = Deque<HTTPStreamEvent>()
   }
 
@@ -108,7 +108,9 @@ struct AgentVolumeClient: VolumeBackupSource {
     return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
   }
 
-  private func readError(_ status: StatusCode, _ response: PartialResponse) throws -> CommandError {
+  private func readError(_ status: StatusCode, _ response: ResponseEventBuffer) throws
+    -> CommandError
+  {
     var body = ByteBuffer()
     while body.count < 1000,
       case .body(let part) = try nextEvent(of: response, within: Self.responseTimeout)
@@ -118,9 +120,10 @@ struct AgentVolumeClient: VolumeBackupSource {
     return Self.commandError(status, body: body.take())
   }
 
-  private func startRequest(_ method: Bytes, _ target: String) -> (PartialResponse, HTTPConnection)
-  {
-    let response = PartialResponse()
+  private func startRequest(_ method: Bytes, _ target: String) -> (
+    ResponseEventBuffer, HTTPConnection
+  ) {
+    let response = ResponseEventBuffer()
     let connection = client.stream(.init(method, target), to: server, headTimeout: Self.copyTimeout)
     {
       response.events.append($0)
@@ -128,7 +131,7 @@ struct AgentVolumeClient: VolumeBackupSource {
     return (response, connection)
   }
 
-  private func nextEvent(of response: PartialResponse, within timeout: Duration) throws
+  private func nextEvent(of response: ResponseEventBuffer, within timeout: Duration) throws
     -> HTTPStreamEvent
   {
     _ = loop.run(atMost: timeout) { !response.events.isEmpty }

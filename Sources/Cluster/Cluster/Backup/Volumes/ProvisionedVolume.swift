@@ -38,7 +38,7 @@ struct ProvisionedVolume {
     setNodeAffinity(node: Self.blockPrefix + transfer)
   }
 
-  func requireBlocked(by id: String) throws {
+  func requireSchedulingBlocked(by id: String) throws {
     guard transfer != id else { return }
     throw CommandError("another command has taken over the volume \(name)")
   }

@@ -49,7 +49,7 @@ struct VolumeBackup {
     }
     let failed = objects.filter { index.failures[$0.meta.name] != nil }
       .map { Self.claim(of: $0).isEmpty ? $0.meta.name : Self.claim(of: $0) }
-    index.omittedClaims = failed.sorted() + objects.compactMap(Self.omittedClaim).sorted()
+    index.omittedClaims = failed.sorted() + objects.compactMap(Self.claimNameIfNotBackedUp).sorted()
     try writer.beginEntry(Self.indexPath)
     try writer.write(Bytes(index.json.text(.indented) + "\n"))
     return index
@@ -121,7 +121,7 @@ struct VolumeBackup {
   }
 
   /// Returns the claim of a volume that no backup covers. A released volume still has its data.
-  private static func omittedClaim(of volume: StoredObject) -> String? {
+  private static func claimNameIfNotBackedUp(of volume: StoredObject) -> String? {
     let (annotations, name) = (volume.meta.annotations, claim(of: volume))
     let isCovered =
       annotations[nodeAnnotation] != nil || annotations[OmittedVolumes.annotation] == "true"

@@ -23,7 +23,7 @@ extension NodeDirectory: VolumeBackupSource {
   func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
     do {
       return try archiveVolume(volume, write: write)
-    } catch let failure as HostFailure {
+    } catch let failure as HostOperationError {
       throw CommandError(failure.message)
     }
   }

@@ -41,7 +41,7 @@ struct VolumeRelocation {
     -> Bool
   {
     var volume = ProvisionedVolume(object)
-    if let transfer { try volume.requireBlocked(by: transfer) }
+    if let transfer { try volume.requireSchedulingBlocked(by: transfer) }
     volume.assignNode(to: node)
     volume.json.editMember("metadata") {
       $0.editMember("annotations") { annotations in

@@ -32,7 +32,7 @@ struct VolumeRestore {
   }
 
   /// Returns nil unless a flag selects the volumes. Throws if the backup has none.
-  static func index(of archive: BackupArchive, ifSelectedBy values: FlagValues) throws
+  static func readVolumeIndex(of archive: BackupArchive, ifSelectedBy values: FlagValues) throws
     -> VolumeIndex?
   {
     let entry = archive.entries.first { $0.path == VolumeBackup.indexPath }
@@ -149,7 +149,7 @@ struct VolumeRestore {
     } catch {
       throw CommandError(
         "cannot restore the volume \(volume.name) (\(volume.claim)): "
-          + ((error as? HostFailure)?.message ?? "\(error)"),
+          + ((error as? HostOperationError)?.message ?? "\(error)"),
         advice: "fix the error, then run 'keelson restore --volumes-only' with the same backup")
     }
     steps.printStep("volume", "restored \(volume.claim) on \(name)")

@@ -10,19 +10,19 @@ import NodeAgentCore
 import StoreClient
 import StoreServer
 
-/// Performs the steps of a `ClusterConversion` for `keelson init --convert`.
+/// Performs the steps of a `MultiHostConversionPlan` for `keelson init --convert`.
 struct ClusterConversionRunner {
-  private let start: ClusterStart
+  private let start: ClusterStarter
   private let old: ClusterPlan
   private var directory: ClusterDirectory { start.directory }
 
   private static let fixedFlags = ["pki", "static-pods", "runtime", "cluster-cidr", "dual-stack"]
 
-  init(start: ClusterStart) throws {
+  init(start: ClusterStarter) throws {
     self.start = start
-    old = try ClusterPlan.existing(in: start.directory)
+    old = try ClusterPlan.readExisting(in: start.directory)
     if old.membership != nil {
-      try withCommandErrors(try SetupPlan(start.directory).requireNoCluster)
+      try withCommandErrors(try HostSetupPlan(start.directory).requireNoCluster)
     }
   }
 
@@ -32,17 +32,17 @@ struct ClusterConversionRunner {
     var host = try HostPreflight.makeHost(
       values, towards: try values.address("api-address"), defaultName: old.nodes.first)
     host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
-    let steps: [ClusterConversion.Step]
+    let steps: [MultiHostConversionPlan.Step]
     do {
-      steps = try ClusterConversion.steps(try await observeHost(host, values))
-    } catch let failure as ClusterConversion.Failure {
+      steps = try MultiHostConversionPlan.steps(try await observeHost(host, values))
+    } catch let failure as MultiHostConversionPlan.Failure {
       throw CommandError("cannot convert the cluster: \(failure.message)", advice: failure.advice)
     }
     let plan = try old.asFirstHost(host, values)
     if let problem = plan.routingProblems.first { throw problem }
     try HostPreflight(plan: plan, directory: directory).run(towards: nil, changing: old)
     try await plan.requireUnusedAPIAddress(loop: start.loop)
-    let stop = ClusterStop(plan: old, directory: directory, steps: start.steps)
+    let stop = ClusterStopper(plan: old, directory: directory, steps: start.steps)
     for step in steps {
       switch step {
       case .stopAllButStore: try stop.stopAllButStore()
@@ -56,17 +56,17 @@ struct ClusterConversionRunner {
       }
     }
     HostChangeRunner(start: start).printAddOnAdvice(of: plan)
-    return try ClusterPlan.existing(in: directory)
+    return try ClusterPlan.readExisting(in: directory)
   }
 
   private func observeHost(_ host: Host, _ values: FlagValues) async throws
-    -> ClusterConversion.ObservedState
+    -> MultiHostConversionPlan.ObservedState
   {
-    var observed = ClusterConversion.ObservedState(host: host, nodes: old.nodes)
+    var observed = MultiHostConversionPlan.ObservedState(host: host, nodes: old.nodes)
     observed.fixedFlags = Self.fixedFlags.filter(values.isGiven)
     observed.isRunning = try ClusterProcesses(directory: directory).isSupervised()
     guard observed.isRunning else { return observed }
-    try await access(to: old).withStore { store in
+    try await makeStoreAccess(to: old).withStore { store in
       for node in old.nodes.dropFirst() {
         observed.pods[node] = try await store.evictablePods(onNode: node)
         observed.claims[node] = try await store.claims(onNode: node)
@@ -75,14 +75,14 @@ struct ClusterConversionRunner {
     return observed
   }
 
-  private func access(to plan: ClusterPlan) -> StoreAccess {
+  private func makeStoreAccess(to plan: ClusterPlan) -> StoreAccess {
     StoreAccess(plan: plan, directory: directory, loop: start.loop)
   }
 
-  private func copyStoreData(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
+  private func copyStoreData(to plan: ClusterPlan, _ stop: ClusterStopper) async throws {
     let keyFile = directory.privateKeyFile("store-encryption")
     let isEncrypted = Files.exists(keyFile)
-    let snapshot = try await access(to: old).withStore([old.endpoints[0]]) {
+    let snapshot = try await makeStoreAccess(to: old).withStore([old.endpoints[0]]) {
       try await currentSnapshot(of: $0, inMemory: isEncrypted)
     }
     try stop.stopStore()
@@ -139,7 +139,7 @@ struct ClusterConversionRunner {
 
   /// The Nodes' directories are kept, because they may contain released volumes.
   private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
-    try await access(to: plan).withStore { store in
+    try await makeStoreAccess(to: plan).withStore { store in
       for name in names {
         try await store.commit([.deleteNode(name: name)])
         start.steps.printStep("node \(name)", "removed")

@@ -11,18 +11,21 @@ import Netlink
 import NodeNetwork
 import StoreClient
 
-/// Performs the steps of a `HostChange` at the beginning of `keelson up`. The rest of the start
+/// Performs the steps of a `HostReconfigurationPlan` at the beginning of `keelson up`. The rest of the start
 /// then issues the certificates, adds the store member and starts the components.
 struct HostChangeRunner {
-  let start: ClusterStart
+  let start: ClusterStarter
 
   private var directory: ClusterDirectory { start.directory }
   private var loop: EventLoop { start.loop }
 
   func run() async throws {
-    var request = HostChange.Request(address: start.change.address, roles: start.change.roles)
+    var request = HostReconfigurationPlan.Request(
+      address: start.change.address, roles: start.change.roles)
     guard let plan = try ClusterPlan.read(directory), let membership = plan.membership else {
-      guard request != HostChange.Request() || start.change.apiAddress != nil else { return }
+      guard request != HostReconfigurationPlan.Request() || start.change.apiAddress != nil else {
+        return
+      }
       throw CommandError(
         "--address, --api-address and --roles require a host of a multi-host cluster",
         advice: "see 'keelson help host-changes'")
@@ -32,14 +35,15 @@ struct HostChangeRunner {
     request.forcesNewCluster = start.forcesNewCluster
     request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true
     do {
-      try await perform(HostChange.steps(for: request, observeHost(plan, membership)), on: plan)
+      try await perform(
+        HostReconfigurationPlan.steps(for: request, observeHost(plan, membership)), on: plan)
     } catch let error as HostChangeError {
       throw CommandError(error)
     }
   }
 
   private func observeHost(_ plan: ClusterPlan, _ membership: HostMembership) throws
-    -> HostChange.ObservedState
+    -> HostReconfigurationPlan.ObservedState
   {
     var kernel = try NetlinkSocket(.route)
     let preferredAddress =
@@ -48,21 +52,22 @@ struct HostChangeRunner {
     let all = try kernel.addresses(.v4).compactMap(\.address.ipv4).filter {
       !$0.isLoopback && $0.bits >> 16 != 0xA9FE || $0 == membership.host.address
     }
-    var observed = HostChange.ObservedState(
+    var observed = HostReconfigurationPlan.ObservedState(
       host: membership.host,
-      hosts: try HostHistory(in: directory).includingMissing(membership.servers),
+      hosts: try HostMembershipHistory(in: directory).includingUnregisteredHosts(
+        membership.servers),
       addresses: all.filter { $0 == preferredAddress } + all.filter { $0 != preferredAddress })
     observed.reserved = plan.reservedAddresses
     observed.hasMemberData = plan.hasMemberData(in: directory)
     observed.addOns = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn.name)
     for role in [HostRoles.store, .controlPlane]
-    where Files.exists(Self.lastDeletedFile(of: role, membership.host, in: directory)) {
+    where Files.exists(Self.fileDeletedLast(of: role, membership.host, in: directory)) {
       observed.rolesWithFiles.insert(role)
     }
     return observed
   }
 
-  private func perform(_ steps: [HostChange.Step], on plan: ClusterPlan) async throws {
+  private func perform(_ steps: [HostReconfigurationPlan.Step], on plan: ClusterPlan) async throws {
     var record: Host?
     for case .save(let host) in steps {
       try await preflight(try updatedPlan(plan, to: host), from: plan)
@@ -74,7 +79,7 @@ struct HostChangeRunner {
       case .stopComponents(let host):
         try await stopComponents(of: plan, for: try updatedPlan(plan, to: host))
       case .stopNode:
-        try ClusterStop(plan: plan, directory: directory, steps: start.steps).stopNode()
+        try ClusterStopper(plan: plan, directory: directory, steps: start.steps).stopNode()
       case .save(var host):
         host.generation = max(host.generation, record?.generation ?? 0)
         try Files.replace(directory.clusterFile, with: try updatedPlan(plan, to: host).encoded)
@@ -85,7 +90,7 @@ struct HostChangeRunner {
   }
 
   private func updatedPlan(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
-    var membership = try HostPreflight.membership(of: host, in: plan)
+    var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
     membership.updateAPISettings(api: plan.membership?.api)
     if let address = start.change.apiAddress { membership.apiAddress = address }
     membership.servers = plan.membership?.servers ?? HostList()
@@ -99,7 +104,7 @@ struct HostChangeRunner {
     // Prefer a peer that is reachable without a router. While the hosts move to another subnet,
     // some are still listed with their old addresses.
     let peers = start.forcesNewCluster ? [] : new.otherServers(with: .controlPlane).map(\.address)
-    let peer = try peers.first { try preflight.routerProblems($0).isEmpty } ?? peers.first
+    let peer = try peers.first { try preflight.nonLocalPeerProblems($0).isEmpty } ?? peers.first
     try preflight.run(towards: peer, changing: old)
     guard let membership = new.membership, let address = APIVirtualIP(membership)?.address,
       address != old.membership?.apiAddress
@@ -203,7 +208,7 @@ struct HostChangeRunner {
     retainedTable.rows = try retainedTable.rows.filter { row in
       try row.isPod && currentTable[row.name] != nil
         || row.name != HostMembership.hostAgentName
-          && RunningCommand(processes.process(row.name))?.hasSameFlags(of: row) == true
+          && ProcessCommandLine(processes.process(row.name))?.hasSameFlags(of: row) == true
     }
     try directory.withFilesLocked { try files.write(retainedTable, of: new) }
     // SIGHUP makes the supervisor reload, so that it stops supervising the removed rows.
@@ -223,7 +228,7 @@ struct HostChangeRunner {
   }
 
   private func deleteFiles(of roles: HostRoles) throws {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     var membership = try plan.requireMembership()
     let host = membership.host
     membership.host.roles.formUnion(roles)
@@ -235,10 +240,10 @@ struct HostChangeRunner {
     }.flatMap { [directory.privateKeyFile($0), directory.certificateFile($0)] }
     if roles.contains(.controlPlane) {
       paths += SharedCAs.keyNames.map(directory.privateKeyFile)
-      paths += [directory.kubeconfig, Self.lastDeletedFile(of: .controlPlane, host, in: directory)]
+      paths += [directory.kubeconfig, Self.fileDeletedLast(of: .controlPlane, host, in: directory)]
     }
     if roles.contains(.store) {
-      paths.append(Self.lastDeletedFile(of: .store, host, in: directory))
+      paths.append(Self.fileDeletedLast(of: .store, host, in: directory))
     }
     try directory.withFilesLocked { for path in paths { try Files.removeTree(path) } }
     start.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
@@ -246,7 +251,7 @@ struct HostChangeRunner {
 
   /// Returns the file that is deleted last when a role is removed. If it still exists, the next
   /// start completes the interrupted deletion.
-  private static func lastDeletedFile(
+  private static func fileDeletedLast(
     of role: HostRoles, _ host: Host, in directory: ClusterDirectory
   )
     -> String

@@ -63,7 +63,7 @@ extension HostStore {
   private func requireAllMembersUp(_ access: StoreAccess) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))
-      guard (try? await store.closingAfter { try await store.client.status() }) == nil else {
+      guard (try? await store.runAndClose { try await store.client.status() }) == nil else {
         continue
       }
       throw HostChangeError.memberDown(member.name)

@@ -9,7 +9,7 @@ final class AddressConflictDetector: EventSource {
   let link: NetworkLink
   private let addresses: Set<IPv4Address>
   private let loop: EventLoop
-  private let socket: FrameSocket
+  private let socket: EthernetSocket
   private let onConflict: (IPv4Address) -> Void
 
   /// The EtherType of ARP, followed by the hardware and protocol types and their address lengths.
@@ -23,7 +23,7 @@ final class AddressConflictDetector: EventSource {
   ) throws(Errno) {
     (self.link, self.loop, self.onConflict) = (link, loop, onConflict)
     self.addresses = addresses
-    socket = try FrameSocket(link: link.index, type: 0x0806)
+    socket = try EthernetSocket(link: link.index, type: 0x0806)
     try loop.register(socket.rawValue, .readable, self)
   }
 

@@ -24,11 +24,11 @@ actor HostAgent: LoopActor {
   private var certificateIdlePeriod: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
-  private var rotationHosts = RotationPlan.ReportingHosts()
+  private var rotationHosts = CARotationPlan.HostRotationProgress()
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
   private var lastErrors: [Job: String] = [:]
-  private var standby = StandbyDecider()
+  private var standby = AddOnFailoverDecider()
   /// The jobs that were triggered since they last started.
   private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
@@ -87,7 +87,7 @@ actor HostAgent: LoopActor {
       do {
         delay = try await runJobOnce(job, isTriggered: isTriggered)
         (lastErrors[job], failingSince) = (nil, nil)
-        ProcessProblems.set([], of: job.rawValue)
+        ProcessProblemsFile.set([], of: job.rawValue)
       } catch {
         let reason = error.messageWithoutAdvice
         if lastErrors.updateValue(reason, forKey: job) != reason {
@@ -100,7 +100,7 @@ actor HostAgent: LoopActor {
             .other, "cannot \(job.rawValue): \(reason)",
             fix: advice.isEmpty
               ? "see \(directory.logFile(of: HostMembership.hostAgentName))" : advice)
-          ProcessProblems.set([problem], of: job.rawValue)
+          ProcessProblemsFile.set([problem], of: job.rawValue)
         }
         (delay, failingSince) = (Self.retryDelay, since)
       }
@@ -116,23 +116,24 @@ actor HostAgent: LoopActor {
       return .zero
     case .joinTokens: return try await watchJoinTokens()
     case .apiAddress:
-      return try await ServerReconnection(directory: directory, loop: loop).followAPIAddress(
-        logger: logger)
+      return try await ServerReconnection(directory: directory, loop: loop)
+        .reconnectThroughAPIAddress(
+          logger: logger)
     case .nodeLabel: return try await ControlPlaneLabel(loop: loop).ensureLabel(in: directory)
     case .certificates: return try await renewCertificates(isTriggered: isTriggered)
     case .settings: return try await applySettings()
-    case .removal: return try await checkRemoval()
+    case .removal: return try await stopHostIfRemoved()
     case .restoreNotice:
-      return try await RestoreNotice(directory: directory, loop: loop).notifyReplacedServers()
+      return try await RestoreNotifier(directory: directory, loop: loop).notifyReplacedServers()
     case .servingCheck:
-      return try await ClusterServingCheck(directory: directory, loop: loop).checkAndRecord()
+      return try await ClusterAvailabilityCheck(directory: directory, loop: loop).checkAndRecord()
     case .standbyMonitor:
       var decision = standby
       defer { standby = decision }
       return try await StandbyMonitor(directory: directory, loop: loop, logger: logger).reconcile(
         &decision)
     case .processes:
-      let plan = try ClusterPlan.existing(in: directory)
+      let plan = try ClusterPlan.readExisting(in: directory)
       let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
       for name in try await replacement.updateServerLists() {
         logger.info(
@@ -165,7 +166,7 @@ actor HostAgent: LoopActor {
 
   /// Returns when the store's members have changed, which requires a new client.
   private func watchStore() async throws {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     do { try await watchStore(store.client, from: try await store.records(), plan) } catch {
       await store.client.close()
@@ -188,7 +189,7 @@ actor HostAgent: LoopActor {
     // Progress notifications let the watch resume after a compaction.
     request.progressNotify = true
     var batches = client.watch(request).makeAsyncIterator()
-    while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
+    while try ClusterPlan.readExisting(in: directory).endpoints == plan.endpoints,
       let batch = try await batches.next(isolation: self)
     {
       records.apply(batch.events)
@@ -198,7 +199,7 @@ actor HostAgent: LoopActor {
 
   /// Keeps `JoinTokenExpiryFile` up to date on a control plane host.
   private func watchJoinTokens() async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     guard plan.roles.contains(.controlPlane) else { return nil }
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     do {
@@ -208,7 +209,7 @@ actor HostAgent: LoopActor {
       request.progressNotify = true
       var batches = store.client.watch(request).makeAsyncIterator()
       try await JoinTokenExpiryFile(directory).update(from: store)
-      while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
+      while try ClusterPlan.readExisting(in: directory).endpoints == plan.endpoints,
         let batch = try await batches.next(isolation: self)
       {
         if !batch.events.isEmpty { try await JoinTokenExpiryFile(directory).update(from: store) }
@@ -234,7 +235,8 @@ actor HostAgent: LoopActor {
   ) async throws {
     let membership = try plan.requireMembership()
     var observed = HostAgentPlan(
-      host: membership.host, servers: membership.servers, history: try HostHistory(in: directory),
+      host: membership.host, servers: membership.servers,
+      history: try HostMembershipHistory(in: directory),
       records: records.hosts)
     observed.hasNewCAs = records.authorities != saved.authorities
     observed.savedServers = saved.servers
@@ -257,11 +259,11 @@ actor HostAgent: LoopActor {
         try records.authorities?.save(in: directory)
         saved.authorities = records.authorities
         triggerJob(.certificates)
-      case .uploadCAs: if let localCAs { try await store.upload(localCAs) }
+      case .uploadCAs: if let localCAs { try await store.uploadCAsIfNewer(localCAs) }
       case .saveServers(let servers):
         try save(servers, localHost: membership.host)
         saved.servers = servers
-      case .publishRecords: try publishToJobs(records, of: plan)
+      case .publishRecords: try notifyJobsOfRecords(records, of: plan)
       case .repeatRemoval(let writes):
         do {
           _ = try await store.commit(writes.flatMap(\.operations), ifUnchangedSince: records)
@@ -276,7 +278,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  private func save(_ history: HostHistory, of plan: ClusterPlan) throws {
+  private func save(_ history: HostMembershipHistory, of plan: ClusterPlan) throws {
     do {
       try history.save(in: directory)
       try HostDenyLists(plan: plan, directory: directory).write()
@@ -295,11 +297,11 @@ actor HostAgent: LoopActor {
     triggerJob(.certificates)
   }
 
-  private func publishToJobs(_ records: ClusterRecords, of plan: ClusterPlan) throws {
+  private func notifyJobsOfRecords(_ records: ClusterRecords, of plan: ClusterPlan) throws {
     latestRecords = records
     triggerJob(.settings)
     guard plan.roles.contains(.controlPlane) else { return }
-    let hosts = try records.rotationHosts(of: plan, in: directory)
+    let hosts = try records.hostsReportingCARotation(of: plan, in: directory)
     if hosts.pending.isEmpty != rotationHosts.pending.isEmpty { triggerJob(.certificates) }
     rotationHosts = hosts
   }
@@ -319,8 +321,8 @@ actor HostAgent: LoopActor {
 
   /// Stops this host if it was removed. It polls, because a host that was unreachable during its
   /// removal can no longer watch the store.
-  private func checkRemoval() async throws -> Duration {
-    let plan = try ClusterPlan.existing(in: directory)
+  private func stopHostIfRemoved() async throws -> Duration {
+    let plan = try ClusterPlan.readExisting(in: directory)
     if try await HostRegistration(plan: plan, directory: directory, loop: loop).isRemoved() {
       try stopHost(because: "this host was removed from its cluster")
       try HostShutdown(directory: directory, logger: logger)
@@ -352,7 +354,7 @@ actor HostAgent: LoopActor {
 
   /// Renews certificates and advances CA rotations. Returns the time at which more work is due.
   private func syncCertificates(at now: WallTime) async throws -> WallTime {
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     let sync = HostCertificateSync(plan: plan, directory: directory, loop: loop)
     let outcome = try await sync.run()
     if outcome.issuedCount > 0 {

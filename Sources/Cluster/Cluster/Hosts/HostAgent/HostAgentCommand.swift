@@ -24,7 +24,7 @@ extension Command {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
     let signals = try loop.handleTermination { loop.stop() }
     try loop.respondToLivenessProbes()
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     var port: BootstrapListener?
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
       port = try BootstrapListener(

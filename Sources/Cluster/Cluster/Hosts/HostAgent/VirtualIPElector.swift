@@ -136,7 +136,7 @@ final class VirtualIPElector {
   }
 
   private func tick() {
-    var claim: VirtualIPElection.Claim?
+    var claim: VirtualIPElection.HolderAnnouncement?
     updateElection { [isReady, peers] in
       claim = $0.tick(isReady: isReady, others: peers, now: Machine.now())
     }
@@ -201,7 +201,7 @@ final class VirtualIPElector {
     }
   }
 
-  private func send(_ claim: VirtualIPElection.Claim) {
+  private func send(_ claim: VirtualIPElection.HolderAnnouncement) {
     let sealed = key.seal(
       Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
     for other in peers {

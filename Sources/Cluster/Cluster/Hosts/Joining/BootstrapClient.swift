@@ -32,7 +32,8 @@ struct BootstrapClient {
   func discoverServer(at name: String, for token: JoinToken) async throws -> PinnedServer {
     let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     let offered = try Certificate.parseAll(inPEM: Bytes(response["authorities"]?.string ?? ""))
-    guard let pinnedCA = offered.first(where: { token.matchesPin(fingerprint: $0.fingerprint) }),
+    guard
+      let pinnedCA = offered.first(where: { token.matchesPinnedCA(fingerprint: $0.fingerprint) }),
       let address = response["address"]?.string.flatMap({ IPv4Address($0) })
     else {
       throw CommandError(
@@ -157,12 +158,13 @@ struct BootstrapClient {
     return leaves.count
   }
 
-  /// Does not verify the receiver, because a `RestoreNotice` contains no secret.
+  /// Does not verify the receiver, because a `RestoreNotifier` contains no secret.
   func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan)
     async throws
     -> JSONValue
   {
-    try await send(.restored, body, to: "\(address)", try hostTLS(plan, verifiesServer: false))
+    try await send(
+      .restored, body, to: "\(address)", try hostTLSContext(plan, verifiesServer: false))
   }
 
   /// Returns true if a control plane host of this cluster has none of this host's CAs, so that the
@@ -185,8 +187,10 @@ struct BootstrapClient {
     return try TLSContext(settings)
   }
 
-  private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
-    try PKIDirectory(cluster: directory).finishReplacement(of: LeafCertificateSpec.hostFile)
+  private func hostTLSContext(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext
+  {
+    try PKIDirectory(cluster: directory).finishInterruptedReplacement(
+      of: LeafCertificateSpec.hostFile)
     let credentials = directory.credentials(LeafCertificateSpec.hostFile)
     var settings = TLSSettings.client(
       credentials, trustedFile: plan.caBundlePath(.storeNodes, in: directory),
@@ -201,7 +205,7 @@ struct BootstrapClient {
   func callAnyServer(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
     -> JSONValue
   {
-    let tls = try hostTLS(plan)
+    let tls = try hostTLSContext(plan)
     var failures: [String] = []
     for server in plan.otherServers(with: .controlPlane).shuffled() {
       do {

@@ -30,7 +30,7 @@ enum BootstrapCall: String {
   case change
   /// Reports whether a host with a certificate was removed, and whether the store has its member.
   case registration
-  /// Delivers a `RestoreNotice` from a host with a certificate. Every host accepts this call.
+  /// Delivers a `RestoreNotifier` from a host with a certificate. Every host accepts this call.
   case restored
   /// Returns the cluster settings to a host with a certificate, if it may apply them now.
   case lockSettings = "lock-settings"
@@ -83,7 +83,7 @@ struct BootstrapServer: Sendable {
     _ call: BootstrapCall, _ body: JSONValue, from client: HTTPPeer
   ) async throws -> JSONValue {
     let peer = client.identity
-    let plan = try ClusterPlan.existing(in: directory)
+    let plan = try ClusterPlan.readExisting(in: directory)
     let membership = try plan.requireMembership()
     return try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
       switch call {
@@ -119,7 +119,7 @@ struct BootstrapServer: Sendable {
         guard try !isRemoved(try HostCertificateIdentity(peer)) else {
           return ["isOtherCluster": false]
         }
-        let notice = RestoreNotice(directory: directory, loop: loop)
+        let notice = RestoreNotifier(directory: directory, loop: loop)
         return ["isOtherCluster": .bool(try await notice.handleNotice(body, logger: logger))]
       case .lockSettings:
         let host = try await registeredHost(of: peer, store)
@@ -138,12 +138,13 @@ struct BootstrapServer: Sendable {
     -> Host
   {
     let records = try await store.records()
-    let hosts = try HostHistory(in: directory, adding: records).excludingRemoved(records.hostList)
+    let hosts = try HostMembershipHistory(in: directory, adding: records).excludingRemovedHosts(
+      records.hostList)
     return try HostCertificateIdentity(peer).host(in: hosts)
   }
 
   private func isRemoved(_ peer: HostCertificateIdentity) throws -> Bool {
-    try !HostHistory(in: directory).removed.isDisjoint(with: peer.uids)
+    try !HostMembershipHistory(in: directory).removed.isDisjoint(with: peer.uids)
   }
 
   private func handleRegistration(
@@ -155,7 +156,8 @@ struct BootstrapServer: Sendable {
     if try isRemoved(peer) {
       // Distinguish the two cases: a removed host stops permanently, but a server that was replaced
       // by a restore may have to keep running.
-      let isReplaced = peer.uids.contains(where: try ReplacedServers(in: directory).contains(uid:))
+      let isReplaced = peer.uids.contains(
+        where: try PreRestoreServers(in: directory).contains(uid:))
       return [
         "isRemoved": .bool(!isReplaced), "isReplaced": .bool(isReplaced), "restoreAgeSeconds": age,
       ]
@@ -203,19 +205,19 @@ struct BootstrapServer: Sendable {
 
   /// Returns the requesting host and its token's grant, if the token and the version are accepted.
   private func authorizeJoin(_ body: JSONValue, _ store: HostStore) async throws -> (
-    Host, JoinTokenGrant
+    Host, JoinTokenRecord
   ) {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
-      let grant = try await store.joinGrants()[token.id]
-    else { throw Rejection(message: JoinTokenGrant.unknownTokenMessage) }
+      let grant = try await store.joinTokenGrants()[token.id]
+    else { throw Rejection(message: JoinTokenRecord.unknownTokenMessage) }
     let version = body["version"]?.string ?? ""
     let validationError =
       grant.rejectionReason(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
       ?? VersionSkew.skewViolation(
         to: version, roles: host.roles, controlPlane: ProductVersion.text)
     if let validationError { throw Rejection(message: validationError) }
-    if try ClusterPlan.existing(in: directory).network.bgp.isEnabled,
-      let validationError = VersionSkew.bgpViolation(version: version)
+    if try ClusterPlan.readExisting(in: directory).network.bgp.isEnabled,
+      let validationError = VersionSkew.bgpUnsupportedReason(version: version)
     {
       throw Rejection(message: validationError)
     }
@@ -240,8 +242,8 @@ struct BootstrapServer: Sendable {
     (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
     request.hasNode = try await store.hasNode(joiningHost.name)
     let host = try await store.updateHost { records in
-      try request.admittedRecord(
-        in: records.hostList, history: HostHistory(in: directory, adding: records)
+      try request.recordForJoiningHost(
+        in: records.hostList, history: HostMembershipHistory(in: directory, adding: records)
       ) {
         Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
       }
@@ -272,12 +274,12 @@ struct BootstrapServer: Sendable {
       let servers = plan.membership?.servers ?? HostList()
       guard
         let host = try HostCertificateIdentity(peer).serverRecord(
-          in: servers, history: HostHistory(in: directory))
+          in: servers, history: HostMembershipHistory(in: directory))
       else { throw error }
       return .object(
         try issueCredentials(of: host, for: key, plan, servers, try .load(in: directory)))
     }
-    let hostList = try HostHistory(in: directory, adding: records).excludingRemoved(
+    let hostList = try HostMembershipHistory(in: directory, adding: records).excludingRemovedHosts(
       records.hostList)
     switch try HostCertificateIdentity(peer).decideRenewal(
       claiming: Host(body["host"]), in: hostList, podRange: plan.nodeSettings.clusterRange,
@@ -305,7 +307,7 @@ struct BootstrapServer: Sendable {
     guard let sharedCAs else {
       throw CommandError("the cluster's CA certificates are missing from the store")
     }
-    let signers = try sharedCAs.signers(key: try .requireClusterKey(in: directory))
+    let signers = try sharedCAs.signingCAs(key: try .requireClusterKey(in: directory))
     var plan = localPlan
     var membership = HostMembership(
       host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32))

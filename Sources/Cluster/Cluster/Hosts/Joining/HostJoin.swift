@@ -21,13 +21,13 @@ struct HostJoin {
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
     let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     do {
-      try await store.closingAfter {
+      try await store.runAndClose {
         let records = try await store.records()
         if let step = try withCommandErrors(registration.makeRegistrationPlan(records).stepAtStart)
         {
           steps.printStep("cluster", try await registration.perform(step, records, store))
         }
-        try await requireListedMember(in: store, servers: records.hostList.servers)
+        try await requireStoreMembership(in: store, servers: records.hostList.servers)
       }
     } catch let rejected as HostRegistration.HostRejectedError {
       throw CommandError(rejected.message)
@@ -40,14 +40,15 @@ struct HostJoin {
     }
   }
 
-  private func requireListedMember(in store: HostStore, servers: HostList) async throws {
+  private func requireStoreMembership(in store: HostStore, servers: HostList) async throws {
     guard let member = plan.members.first,
-      directory.data(of: member).exists
+      directory.memberDataDirectory(of: member).exists
     else { return }
     let host = try plan.requireMembership().host
     let members = try await store.memberPlan(for: host)
     try withCommandErrors {
-      try members.requireListed(servers: servers.hosts(with: .controlPlane, excluding: host.name))
+      try members.requireMemberListed(
+        servers: servers.hosts(with: .controlPlane, excluding: host.name))
     }
   }
 
@@ -93,12 +94,12 @@ struct HostJoin {
     }
   }
 
-  func announceHost() async throws {
+  func publishHostRecord() async throws {
     let host = try plan.requireMembership().host
     try await access.withStore { store in
       _ = try await store.updateHost { records in
         try withCommandErrors {
-          try RegistrationPlan.announcedRecord(of: host, in: records.hostList)
+          try HostRegistrationPlan.recordMarkedServing(of: host, in: records.hostList)
         }
       }
     }

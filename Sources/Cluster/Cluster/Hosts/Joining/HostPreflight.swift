@@ -40,7 +40,7 @@ struct HostPreflight {
 
   /// Finds the subnets of the host's addresses. A dual-stack node uses an IPv6 address of the same
   /// device, or else of any device.
-  static func membership(of host: Host, in plan: ClusterPlan) throws -> HostMembership {
+  static func detectHostMembership(of host: Host, in plan: ClusterPlan) throws -> HostMembership {
     let address = host.address
     var kernel = try NetlinkSocket(.route)
     let all = try kernel.addresses(.v4)
@@ -80,7 +80,7 @@ struct HostPreflight {
       (running.map(Self.ports) ?? []).map(\.port)
       + (running?.membership == nil ? [] : [HostMembership.hostAgentPort])
     let failures =
-      try (running?.nodes.isEmpty == false ? routerProblems(peer) : nodeFailures(peer))
+      try (running?.nodes.isEmpty == false ? nonLocalPeerProblems(peer) : nodeFailures(peer))
       + controlPlaneFailures(membership) + portFailures(except: ownPorts)
     guard failures.isEmpty else {
       throw CommandError(
@@ -132,10 +132,10 @@ struct HostPreflight {
     if try kernel.link(named: BridgeLayout.name) != nil {
       failures.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
-    return try failures + routerProblems(peer)
+    return try failures + nonLocalPeerProblems(peer)
   }
 
-  func routerProblems(_ peer: IPv4Address?) throws -> [String] {
+  func nonLocalPeerProblems(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
     var kernel = try NetlinkSocket(.route)
     let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled

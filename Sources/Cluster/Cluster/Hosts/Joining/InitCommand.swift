@@ -15,11 +15,12 @@ extension Command {
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
-    let start = ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
+    let start = ClusterStarter(
+      directory: directory, loop: loop, options: try .empty(), steps: steps)
     let plan: ClusterPlan
     if values.boolean("convert") {
       let conversion = try ClusterConversionRunner(start: start)
-      try start.preflight()
+      try start.runPreflightChecks()
       plan = try await conversion.run(values, holding: try start.acquireLock())
     } else {
       plan = try await createCluster(values, start)
@@ -62,7 +63,7 @@ extension FlagSet {
   }
 }
 
-extension SetupPlan {
+extension HostSetupPlan {
   init(_ directory: ClusterDirectory) throws {
     self.init(directory: directory.path)
     let existing = try ClusterPlan.read(directory)
@@ -71,16 +72,17 @@ extension SetupPlan {
   }
 }
 
-private func createCluster(_ values: FlagValues, _ start: ClusterStart) async throws -> ClusterPlan
+private func createCluster(_ values: FlagValues, _ start: ClusterStarter) async throws
+  -> ClusterPlan
 {
   let directory = start.directory
   var plan = try initialPlan(values)
-  try start.preflight()
+  try start.runPreflightChecks()
   let lock = try start.acquireLock()
-  let steps = try withCommandErrors(try SetupPlan(directory).initSteps)
+  let steps = try withCommandErrors(try HostSetupPlan(directory).initSteps)
   try HostPreflight(plan: plan, directory: directory).run(towards: nil)
   try await plan.requireUnusedAPIAddress(loop: start.loop)
-  plan.sharesDirectory = try !directory.foreignPaths().isEmpty
+  plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty
   for step in steps {
     switch step {
     case .deleteJoinFiles:
@@ -117,7 +119,7 @@ extension ClusterPlan {
     try options.apply(to: &plan)
     options.network.apply(to: &plan.network)
     plan.network.isOn = plan.nodeSettings.runtime == .containers
-    var membership = try HostPreflight.membership(of: host, in: plan)
+    var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
     membership.apiAddress = try values.address("api-address")
     membership.apiNames = options.apiNames ?? []
     membership.externalAddress = options.externalAddress

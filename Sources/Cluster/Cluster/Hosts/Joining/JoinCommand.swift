@@ -73,10 +73,11 @@ private struct JoinOperation {
   }
 
   func run() async throws -> ClusterPlan {
-    let start = ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
-    try start.preflight()
+    let start = ClusterStarter(
+      directory: directory, loop: loop, options: try .empty(), steps: steps)
+    try start.runPreflightChecks()
     let lock = try start.acquireLock()
-    let joinSteps = try withCommandErrors(try SetupPlan(directory).joinSteps)
+    let joinSteps = try withCommandErrors(try HostSetupPlan(directory).joinSteps)
     let client = BootstrapClient(directory: directory, loop: loop)
     let server = try await client.discoverServer(at: address, for: token)
     steps.printStep("cluster", "verified the CA of \(server.address) against the token")
@@ -94,7 +95,7 @@ private struct JoinOperation {
         try Files.update(directory.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
       case .requestAdmission:
         response = try await client.requestJoin(as: joiningHost, by: token, key: key, at: server)
-        plan = try admittedPlan(offer, response)
+        plan = try planFromJoinResponse(offer, response)
       case .deleteKeys: try directory.deleteKeys()
       case .saveResponse: try saveJoinResponse(response, key: key, in: &plan)
       case .savePlan: try Files.replace(directory.clusterFile, with: plan.encoded)
@@ -110,13 +111,14 @@ private struct JoinOperation {
     return try await joining.run(holding: lock)
   }
 
-  private func admittedPlan(_ offer: JSONValue, _ response: JSONValue) throws -> ClusterPlan {
+  private func planFromJoinResponse(_ offer: JSONValue, _ response: JSONValue) throws -> ClusterPlan
+  {
     guard let host = Host(response["host"]) else {
       throw CommandError("cannot join the cluster: the control plane host sent an invalid response")
     }
     var plan = try makePlan(offer, for: host)
     plan.membership?.servers = HostList(response["servers"]) ?? HostList()
-    plan.sharesDirectory = try !directory.foreignPaths().isEmpty
+    plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty
     return plan
   }
 
@@ -128,14 +130,14 @@ private struct JoinOperation {
     }
     _ = try BootstrapClient(directory: directory, loop: loop).save(response, for: key, of: plan)
     if let settings = ClusterSettings(response["clusterSettings"]) {
-      try HostSettings(directory: directory).adopt(settings, in: &plan)
+      try HostSettings(directory: directory).applyInitialSettings(settings, in: &plan)
     }
   }
 
   private func makePlan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
     var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
     plan.nodeSettings.inheritAgentFlags(overriddenBy: agentFlags)
-    var membership = try HostPreflight.membership(of: host, in: plan)
+    var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
     membership.updateAPISettings(api: offer["api"])
     membership.externalAddress = try values.externalAddress()
     plan.setMembership(membership)

@@ -27,7 +27,7 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       let operands =
-        values.operands.map(withoutPort) + [values.givenText("token")].compactMap(\.self)
+        values.operands.map(withoutPort) + [values.nonEmptyText("token")].compactMap(\.self)
       return join.run(hostArguments(values) + ["--roles", values.text("roles")] + operands)
     }
   }
@@ -60,8 +60,8 @@ extension Command {
 
   private static func hostArguments(_ values: FlagValues) -> [String] {
     let flags = [
-      ("dir", values.givenText("dir")), ("name", values.givenText("name")),
-      ("address", values.givenText("advertise-addr").map(withoutPort)),
+      ("dir", values.nonEmptyText("dir")), ("name", values.nonEmptyText("name")),
+      ("address", values.nonEmptyText("advertise-addr").map(withoutPort)),
     ]
     return flags.compactMap { flag, value in value.map { "--\(flag)=\($0)" } }
   }

@@ -36,7 +36,7 @@ extension Command {
       throw InvalidFlagError("--ttl: must be between 1s and 8760h")
     }
     let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-    let name = values.givenText("replace")
+    let name = values.nonEmptyText("replace")
     var roles = try values.roles()
     if let name {
       let hosts = try await tokens.makeHostStore().records().allHosts(historyIn: directory)
@@ -56,7 +56,7 @@ extension Command {
     .forClusterCommand("keelson token list")
   } runOnCluster: { _, plan, directory, loop in
     let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-    let grants = try await tokens.makeHostStore().joinGrants()
+    let grants = try await tokens.makeHostStore().joinTokenGrants()
     let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
       .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
     printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
@@ -73,7 +73,7 @@ extension Command {
     }
     let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
     for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
-      guard try await store.removeGrant(id: id) else {
+      guard try await store.removeJoinTokenGrant(id: id) else {
         throw CommandError(
           "join token \"\(id)\" not found",
           advice: "run 'keelson token list' to see the token IDs")
@@ -108,13 +108,13 @@ struct JoinTokenIssuer {
     let token = JoinToken(
       random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: ca.fingerprint)
     let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
-    try await store.closingAfter {
-      var grant = JoinTokenGrant(digest: token.secretDigest, roles: roles, expiry: end)
+    try await store.runAndClose {
+      var grant = JoinTokenRecord(digest: token.secretDigest, roles: roles, expiry: end)
       if let name {
         grant.replaced = .init(
           name: name, uid: try await store.records().allHosts(historyIn: directory)[name]?.uid)
       }
-      try await store.addGrant(grant, id: token.id, seconds: time.components.seconds + 1)
+      try await store.addJoinTokenGrant(grant, id: token.id, seconds: time.components.seconds + 1)
       try await JoinTokenExpiryFile(directory).update(from: store)
     }
     // The token may be used before the cluster supervisor has opened the port.

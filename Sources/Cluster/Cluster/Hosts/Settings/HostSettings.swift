@@ -101,7 +101,7 @@ struct HostSettings {
     AppliedSettings(try Files.readJSON(appliedFile)) ?? AppliedSettings()
   }
 
-  func record(_ applied: AppliedSettings) throws {
+  func saveAppliedSettings(_ applied: AppliedSettings) throws {
     try Files.update(appliedFile, to: Bytes(applied.json.text(.indented) + "\n"))
   }
 
@@ -118,10 +118,10 @@ struct HostSettings {
   }
 
   /// Applies the settings on a joining host, before any component runs. The caller saves the plan.
-  func adopt(_ settings: ClusterSettings, in plan: inout ClusterPlan) throws {
+  func applyInitialSettings(_ settings: ClusterSettings, in plan: inout ClusterPlan) throws {
     for step in AppliedSettings().steps(to: settings, local: try values(in: plan)) {
       switch step {
-      case .record(let applied): try record(applied)
+      case .record(let applied): try saveAppliedSettings(applied)
       case .write(let changes):
         plan.setSettingValues(changes)
         try writeFiles(changes.keys, contents: settings.files.compactMapValues(Base64.decode))

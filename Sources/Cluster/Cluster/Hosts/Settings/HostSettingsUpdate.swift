@@ -19,7 +19,7 @@ struct HostSettingsUpdate {
   private var bootstrap: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
-    plan = try ClusterPlan.existing(in: directory)
+    plan = try ClusterPlan.readExisting(in: directory)
     host = try plan.requireMembership().host
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
@@ -33,7 +33,7 @@ struct HostSettingsUpdate {
     report.hasHostCertificates = try hasHostCertificates()
     let certificateSync = HostCertificateSync(plan: plan, directory: directory, loop: loop)
     report.caGeneration =
-      try records.authorities.flatMap { try certificateSync.hasApplied($0) ? $0.generation : nil }
+      try records.authorities.flatMap { try certificateSync.isUsingCAs($0) ? $0.generation : nil }
       ?? 0
     var attempt: HostAgentReport.State?
     if records.settings != nil {
@@ -70,7 +70,8 @@ struct HostSettingsUpdate {
     .State?
   {
     let upLock = try directory.acquireUpLock()
-    guard try ClusterPlan.existing(in: directory) == plan, var settings = try await lockSettings()
+    guard try ClusterPlan.readExisting(in: directory) == plan,
+      var settings = try await lockSettings()
     else { return nil }
     let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
     let lock = try await upgrade.replacement.acquireLock()
@@ -103,7 +104,7 @@ struct HostSettingsUpdate {
     do {
       for step in steps {
         switch step {
-        case .record(let applied): try local.record(applied)
+        case .record(let applied): try local.saveAppliedSettings(applied)
         case .write(let changes):
           changed.setSettingValues(changes)
           try changed.checkSettings()
@@ -131,7 +132,8 @@ struct HostSettingsUpdate {
     let table = try files.writeAll(program: try files.readProcessTable().program)
     let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     for row in table.rows where row.name != HostMembership.hostAgentName && !row.isAddOn {
-      let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
+      let running = try ProcessCommandLine(
+        try ClusterProcesses(directory: directory).process(row.name))
       if let running, try !running.hasSameFlags(of: row) || readsChangedFile(row) {
         _ = try await replacement.replace(running.process, by: row)
       } else {

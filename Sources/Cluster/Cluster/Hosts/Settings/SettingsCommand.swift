@@ -20,7 +20,7 @@ extension Command {
   ) {
     .forClusterCommand("keelson settings show")
   } runOnCluster: { _, plan, directory, loop in
-    let session = try SettingsSession(plan: plan, directory: directory, loop: loop)
+    let session = try SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
     return try session.printStatus(try await session.store.records())
   }
 
@@ -48,7 +48,7 @@ extension Command {
     guard !changes.isEmpty else {
       throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
     }
-    return try await SettingsSession(plan: plan, directory: directory, loop: loop)
+    return try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
       .updateSettings(changes, files: files, waits: !values.boolean("no-wait"))
   }
 
@@ -61,7 +61,7 @@ extension Command {
       throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
     }
     let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
-    return try await SettingsSession(plan: plan, directory: directory, loop: loop)
+    return try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
       .updateSettings(changes, files: [:], waits: !values.boolean("no-wait"))
   }
 
@@ -70,7 +70,7 @@ extension Command {
   ) {
     .forSettingsCommand("retry")
   } runOnCluster: { values, plan, directory, loop in
-    try await SettingsSession(plan: plan, directory: directory, loop: loop)
+    try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
       .updateSettings([:], files: [:], waits: !values.boolean("no-wait"))
   }
 }
@@ -105,7 +105,7 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
     changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
   }
   if values.isGiven("overlay") {
-    let overlay = try ProxyFlags(values: values).overlay()
+    let overlay = try ProxyFlags(values: values).overlayMode()
     changes[SettingKey.overlay] = overlay == .hostRoutes ? "" : overlay.rawValue
   }
   changes[SettingKey.stubDomains] = try values.stubDomains()?.joined(separator: ",")
@@ -132,7 +132,7 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
 }
 
 /// Implements `keelson settings` on a control plane host.
-private struct SettingsSession {
+private struct SettingsCommandRunner {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -176,7 +176,7 @@ private struct SettingsSession {
       printOutput("Saved the settings. To follow the progress, run 'keelson settings'.")
       return 0
     }
-    return try printStatus(try await awaitHosts())
+    return try printStatus(try await waitForHostsToApplySettings())
   }
 
   /// Throws if the change would disconnect a host that keeps the old overlay, or that has no route
@@ -205,7 +205,7 @@ private struct SettingsSession {
   }
 
   /// Returns when a host has failed, or when no running host is left to apply the settings.
-  private func awaitHosts() async throws -> ClusterRecords {
+  private func waitForHostsToApplySettings() async throws -> ClusterRecords {
     var (applied, lastProgress): (Set<String>, Instant) = ([], Machine.now())
     while true {
       // A store member may be restarting.

@@ -170,7 +170,7 @@ struct ClusterDemo {
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
       let startTime = Machine.now()
-      let deletion = Step([.delete(victim, DeleteOptions(propagation: .background))])
+      let deletion = WriteStep([.delete(victim, DeleteOptions(propagation: .background))])
       // The commit fails if the pod's status has changed since the list.
       let isDeleted = try await access.commit(deletion, in: ClusterView([victim]))
       return isDeleted ? (victim, before, startTime) : nil

@@ -24,7 +24,7 @@ struct LeaderFailoverDemo {
     }
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
-    var writes = WriteSequence()
+    var writes = SequentialWriter()
     try await writes.run(client, until: 20)
     try ClusterProcesses(directory: directory).signal(process, .kill)
     let killed = Machine.now()
@@ -42,7 +42,7 @@ struct LeaderFailoverDemo {
     return times
   }
 
-  private struct WriteSequence {
+  private struct SequentialWriter {
     private(set) var acknowledged = 0
     private var times: [Instant] = []
     private static let prefix = "/demo/"

@@ -14,13 +14,13 @@ struct ClusterNetwork {
   let hostAddress: IPv4Address
   let nodeRanges: [IPRange]
   /// The network namespaces, with the host's first. Empty for a cluster without nodes.
-  let sites: [NamespaceSite]
+  let sites: [NodeNetworkNamespace]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
   private let directory: ClusterDirectory
 
   /// One network namespace, with its proxy and DNS server. Both use the identity of its first node.
-  struct NamespaceSite {
+  struct NodeNetworkNamespace {
     /// The index of its first node among the cluster's nodes.
     let index: Int
     let nodes: [String]
@@ -57,17 +57,17 @@ struct ClusterNetwork {
     if let membership = plan.membership {
       (bridge, hostAddress) = (nil, membership.host.address)
       sites = plan.nodes.map {
-        NamespaceSite(
+        NodeNetworkNamespace(
           index: 0, nodes: [$0], addresses: membership.addresses, namespace: nil, isExposed: true)
       }
       return
     }
     let layout = BridgeLayout(ranges: nodeRanges, owner: directory.path)
     let hostNodes = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
-    let host = NamespaceSite(
+    let host = NodeNetworkNamespace(
       index: 0, nodes: hostNodes, addresses: layout.addresses(ofNode: 0), namespace: nil)
     let additional = plan.nodes.enumerated().dropFirst(hostNodes.count).map { index, node in
-      NamespaceSite(
+      NodeNetworkNamespace(
         index: index, nodes: [node], addresses: layout.addresses(ofNode: index),
         namespace: directory.networkNamespaceFile(of: node))
     }
@@ -89,7 +89,9 @@ struct ClusterNetwork {
       nodeAddress: .v4(hostAddress), clusterRange: podRanges[0], serviceRange: serviceRanges[0])
   }
 
-  func site(of node: String) -> NamespaceSite? { sites.first { $0.nodes.contains(node) } }
+  func networkNamespace(of node: String) -> NodeNetworkNamespace? {
+    sites.first { $0.nodes.contains(node) }
+  }
 
   /// Returns whether any part of the network exists in the kernel, which is true from `create`
   /// until `remove` or a reboot.
@@ -98,7 +100,7 @@ struct ClusterNetwork {
   }
 
   /// Creates the missing parts of the network.
-  func create() throws(HostFailure) {
+  func create() throws(HostOperationError) {
     guard let bridge else { return }
     try bridge.create(excluding: podRanges + serviceRanges)
     try bridge.mountHostNamespace(at: directory.hostNamespace)
@@ -108,7 +110,7 @@ struct ClusterNetwork {
   }
 
   /// Restores outbound connectivity for the additional nodes. Returns whether it was missing.
-  func restoreEgress() throws(HostFailure) -> Bool {
+  func restoreEgress() throws(HostOperationError) -> Bool {
     try bridge?.restoreNAT(excluding: podRanges + serviceRanges) == true
   }
 

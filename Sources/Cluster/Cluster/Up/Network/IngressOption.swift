@@ -45,7 +45,7 @@ struct IngressOption {
     let access = DirectObjectClient(client: try store.client())
     let view = try await access.readView(of: [], below: [IngressClasses.kind.collection.prefix])
     if let intent = try ingressClassIntent(in: view),
-      try await !access.commit(Step([intent]), in: view)
+      try await !access.commit(WriteStep([intent]), in: view)
     {
       throw CommandError(
         "cannot apply --ingress: another client changed an IngressClass at the same time",

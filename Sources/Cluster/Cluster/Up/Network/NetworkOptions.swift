@@ -34,10 +34,10 @@ struct NetworkOptions {
 
   init(_ values: FlagValues) throws(InvalidFlagError) {
     let proxy = ProxyFlags(values: values)
-    overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
+    overlay = values.isGiven("overlay") ? try proxy.overlayMode() : nil
     bgp = try BGPFlags(values)
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
-    scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
+    scheduler = values.isGiven("ipvs-scheduler") ? try proxy.ipvsScheduler() : nil
     enforcesPolicies = values.isGiven("policy") ? try values.isOn("policy") : nil
     addsFirewallRules = try values.addsFirewallRules()
     stubDomains = try values.stubDomains()

@@ -45,7 +45,7 @@ struct NetworkPlanner {
     connected.network.hostNodeCount =
       plan.network.hostNodeCount ?? max(1, (earlier?.inactive?.nodes ?? earlier?.nodes ?? []).count)
     try record(connected)
-    do throws(HostFailure) {
+    do throws(HostOperationError) {
       try createNetwork(connected)
       plan = connected
     } catch {
@@ -54,7 +54,7 @@ struct NetworkPlanner {
     }
   }
 
-  private func createNetwork(_ plan: ClusterPlan) throws(HostFailure) {
+  private func createNetwork(_ plan: ClusterPlan) throws(HostOperationError) {
     let network = ClusterNetwork(plan, directory: directory)
     try network.create()
     steps.printStep("network", network.summary)
@@ -99,7 +99,7 @@ struct NetworkPlanner {
     let network = ClusterNetwork(plan, directory: directory)
     switch try network.bridge?.lookUpOwner() {
     case .anotherCluster:
-      try avoidFirstClusterPodRange(&plan.nodeSettings)
+      try switchToSecondDefaultPodRange(&plan.nodeSettings)
       return "another cluster on this host is using the bridge \(BridgeLayout.name)"
     // The previous directory at this path was removed without `down`, so its network is stale.
     case .thisCluster: try network.remove()
@@ -118,7 +118,7 @@ struct NetworkPlanner {
   /// Switches to the second default pod range, because another cluster on this host uses the first.
   /// The host routes parts of that range to the other cluster's additional nodes, and cannot tell
   /// which addresses are in use there.
-  private func avoidFirstClusterPodRange(_ settings: inout NodeSettings) throws {
+  private func switchToSecondDefaultPodRange(_ settings: inout NodeSettings) throws {
     guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isClusterRunning()
     else { return }

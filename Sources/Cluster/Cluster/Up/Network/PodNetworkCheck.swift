@@ -53,10 +53,10 @@ struct PodNetworkCheck {
       for site in [first, last] {
         let testNetwork = try networks[site.index] ?? makeNetwork(at: site)
         networks[site.index] = testNetwork
-        pods.append((try withSiteNamespace(site) { try testNetwork.addPod() }, site.nodes[0]))
+        pods.append((try withNetworkNamespace(site) { try testNetwork.addPod() }, site.nodes[0]))
       }
       result = .success(try await testConnectivity(pods, in: network, timeout: timeout))
-    } catch let failure as HostFailure {
+    } catch let failure as HostOperationError {
       result = .failure(
         CommandError(
           "cannot create a test pod to check the pod network: \(failure)",
@@ -65,12 +65,12 @@ struct PodNetworkCheck {
       result = .failure(error)
     }
     for site in network.sites {
-      try withSiteNamespace(site) { try networks[site.index]?.removeAllPods() }
+      try withNetworkNamespace(site) { try networks[site.index]?.removeAllPods() }
     }
     return try result.get()
   }
 
-  private func makeNetwork(at site: ClusterNetwork.NamespaceSite) throws -> TestPodNetwork {
+  private func makeNetwork(at site: ClusterNetwork.NodeNetworkNamespace) throws -> TestPodNetwork {
     let command =
       try ClusterCommandLines(plan, directory: directory).table[site.nodes[0]]?.command ?? []
     let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
@@ -80,12 +80,12 @@ struct PodNetworkCheck {
     let range = settings.podRange
     settings.podRange = range.subnet(1, prefixLength: range.prefixLength + 1) ?? range
     let path = Self.workDirectory(directory, site: site.index)
-    try withSiteNamespace(site) { try TestPodNetwork(settings, directory: path).removeAllPods() }
+    try withNetworkNamespace(site) { try TestPodNetwork(settings, directory: path).removeAllPods() }
     return TestPodNetwork(settings, directory: path)
   }
 
-  private func withSiteNamespace<Value>(
-    _ site: ClusterNetwork.NamespaceSite, _ body: () throws -> Value
+  private func withNetworkNamespace<Value>(
+    _ site: ClusterNetwork.NodeNetworkNamespace, _ body: () throws -> Value
   ) throws -> Value {
     guard let namespace = site.namespace else { return try body() }
     return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
@@ -126,7 +126,8 @@ struct PodNetworkCheck {
   /// Returns probes for up to three other hosts that respond to a health request and have test
   /// pods.
   private func otherHostProbes(from pod: TestPod) async throws -> [Probe] {
-    guard includesOtherHosts, let round = try NetworkTestRound.all(of: plan, in: directory).first
+    guard includesOtherHosts,
+      let round = try NetworkTestRound.makeRounds(of: plan, in: directory).first
     else { return [] }
     let hosts = try plan.otherHosts(in: directory).filter { $0.roles.contains(.node) }.prefix(3)
     let observed = try await Array(hosts).concurrentMap { [plan, directory, loop] in

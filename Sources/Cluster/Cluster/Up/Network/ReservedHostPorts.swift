@@ -30,7 +30,7 @@ enum ReservedHostPorts {
     if json != view[key]?.json {
       let intent: WriteIntent =
         view[key].map { .update(from: $0, to: json) } ?? .create(.configMap, json)
-      guard try await access.commit(Step([intent]), in: view) else {
+      guard try await access.commit(WriteStep([intent]), in: view) else {
         throw CommandError(
           "cannot record this host's ports: another client changed the ConfigMap \(key.name)",
           advice: "run the command again")

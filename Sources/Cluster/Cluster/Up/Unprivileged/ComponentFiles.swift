@@ -120,7 +120,7 @@ struct ComponentFiles {
 
   /// Adds the files to the component's own root directory. Returns the user-provided files that had
   /// to be copied.
-  func addFiles(to root: borrowing PrivateRoot) throws -> [String] {
+  func addFiles(to root: borrowing PrivateRootFileSystem) throws -> [String] {
     var copies: [String] = []
     for path in namedInputs {
       let directory = Files.directory(of: path)
@@ -166,7 +166,7 @@ struct ComponentFiles {
 
   private var readDirectories: [String] {
     paths(of: "agent-dir").map { PodResolvConfLinks(nodeDirectory: $0).path }
-      + paths(of: "cluster-dir").map(StatusProgram.socketDirectory)
+      + paths(of: "cluster-dir").map(StatusCommandRunner.socketDirectory)
   }
 
   private var auditLog: String? {

@@ -21,15 +21,15 @@ final class StatusSocketServer {
   }
 
   /// Starts listening if necessary, and kills the children that have timed out.
-  func listenAndKillTimedOut() {
-    for (pid, start) in children where loop.now - start > StatusProgram.timeout {
+  func listenAndKillTimedOutChildren() {
+    for (pid, start) in children where loop.now - start > StatusCommandRunner.timeout {
       // The child is not reaped yet, so its PID has not been reused.
       try? Process(pid: pid).signal(.kill)
     }
     guard listeners.isEmpty, Machine.userID == 0 else { return }
     do {
-      try Files.makeDirectories(StatusProgram.socketDirectory(in: directory.path))
-      listeners = try StatusProgram.Format.allCases.map(listen)
+      try Files.makeDirectories(StatusCommandRunner.socketDirectory(in: directory.path))
+      listeners = try StatusCommandRunner.Format.allCases.map(listen)
     } catch {
       logger.warn(
         "failed to serve the cluster status to the dashboard and the monitor", ["error": error])
@@ -38,8 +38,8 @@ final class StatusSocketServer {
 
   func handleChildExit(_ pid: Int32) { children[pid] = nil }
 
-  private func listen(for format: StatusProgram.Format) throws(Errno) -> TCPListener {
-    let program = StatusProgram(directory: directory.path, format: format)
+  private func listen(for format: StatusCommandRunner.Format) throws(Errno) -> TCPListener {
+    let program = StatusCommandRunner(directory: directory.path, format: format)
     let socket = try Socket.listen(atPath: program.socketPath)
     // The directory's permissions decide who can connect.
     try Files.setMode(program.socketPath, 0o666)

@@ -12,7 +12,9 @@ public enum UnprivilegedStart {
   static let flag = "--unprivileged"
 
   /// Returns the arguments with `--unprivileged`, if the subcommand can run without root.
-  static func addingFlag(to arguments: [String], in cluster: ClusterDirectory) -> [String] {
+  static func addingUnprivilegedFlag(to arguments: [String], in cluster: ClusterDirectory)
+    -> [String]
+  {
     let applies = Machine.userID == 0 && ComponentFiles(arguments, in: cluster) != nil
     return arguments + (applies ? [flag, cluster.path] : [])
   }
@@ -28,7 +30,7 @@ public enum UnprivilegedStart {
       return rest
     }
     let logger = Logger(files.user.rawValue, minimum: .info)
-    let root: PrivateRoot
+    let root: PrivateRootFileSystem
     do { root = try preparePrivateRoot(files) } catch {
       // Keep running as root, so that an upgrade does not stop a cluster whose host does not
       // support the switch. `keelson doctor` reports this.
@@ -67,7 +69,7 @@ public enum UnprivilegedStart {
     return ("running as root: " + privileged.map(\.name).joined(separator: ", "), fix)
   }
 
-  private static func preparePrivateRoot(_ files: ComponentFiles) throws -> PrivateRoot {
+  private static func preparePrivateRoot(_ files: ComponentFiles) throws -> PrivateRootFileSystem {
     guard Privileges.hasAllCapabilities else {
       throw CommandError("this host has restricted root's capabilities")
     }
@@ -78,7 +80,7 @@ public enum UnprivilegedStart {
     try files.grantKeyOwnership()
     let staging = files.cluster.run + "/root"
     try Files.makeDirectories(staging)
-    return try PrivateRoot(staging: staging)
+    return try PrivateRootFileSystem(staging: staging)
   }
 
   /// Returns the capabilities that a component needs until it listens: for its port, and to take

@@ -17,7 +17,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
   private var other: IPv4Address?
   private var otherSeen: WallTime?
 
-  /// The time that a cluster which starts after the restore has to receive the `RestoreNotice`.
+  /// The time that a cluster which starts after the restore has to receive the `RestoreNotifier`.
   /// Reaching a quorum during this time does not count as serving.
   public static let startupPeriod = Duration.seconds(30)
   private static let observationTTL = Duration.seconds(30)
@@ -48,13 +48,13 @@ public struct RestoreConflict: Hashable, JSONRecord {
 
   /// Returns whether this host's cluster has been serving since the time `restore`, in which case
   /// this host keeps running.
-  public func hasServed(since restore: WallTime, bug: LifecycleBug? = nil) -> Bool {
+  public func wasClusterServing(since restore: WallTime, bug: LifecycleBug? = nil) -> Bool {
     !bug.is(.restoreStopsServingCluster) && lastServed.map { $0 >= restore } == true
   }
 
   /// Records that the cluster has a quorum and a connected node. `uptime` is that of the server
   /// that has been running for the longest time.
-  public mutating func recordServing(uptime: Duration, restore: WallTime?, now: WallTime) {
+  public mutating func recordClusterServing(uptime: Duration, restore: WallTime?, now: WallTime) {
     let age = restore.map { Duration.milliseconds(now.milliseconds - $0.milliseconds) }
     if uptime >= min(age ?? Self.startupPeriod, Self.startupPeriod) { lastServed = now }
   }
@@ -67,15 +67,17 @@ public struct RestoreConflict: Hashable, JSONRecord {
   /// Records that the other cluster is running. A recent record is not updated, to avoid disk
   /// writes.
   public mutating func recordOtherCluster(at address: IPv4Address, now: WallTime) {
-    if !wasOtherSeen(within: Self.observationTTL / 3, now) { (other, otherSeen) = (address, now) }
+    if !wasOtherClusterSeen(within: Self.observationTTL / 3, now) {
+      (other, otherSeen) = (address, now)
+    }
   }
 
   /// Returns a host of the other cluster, if that is still running.
   public func otherClusterAddress(at now: WallTime) -> IPv4Address? {
-    wasOtherSeen(within: Self.observationTTL, now) ? other : nil
+    wasOtherClusterSeen(within: Self.observationTTL, now) ? other : nil
   }
 
-  private func wasOtherSeen(within duration: Duration, _ now: WallTime) -> Bool {
+  private func wasOtherClusterSeen(within duration: Duration, _ now: WallTime) -> Bool {
     otherSeen.map { (0..<duration.milliseconds).contains(now.milliseconds - $0.milliseconds) }
       == true
   }

@@ -2,7 +2,7 @@ public import Base
 
 /// The state of the archive and the host that `keelson restore` observes before it changes
 /// anything.
-public struct RestoreObservation: Hashable, Sendable {
+public struct RestoreObservedState: Hashable, Sendable {
   public var manifest: BackupManifest
   public var now: WallTime
   public var isMultiHost = false
@@ -50,7 +50,7 @@ public enum RestoreStep: Hashable, Sendable {
 public enum RestorePlan {
   private static let clockSkewMax = Duration.seconds(300)
 
-  public static func steps(for observed: RestoreObservation) throws(RestoreRejection)
+  public static func steps(for observed: RestoreObservedState) throws(RestoreRejection)
     -> [RestoreStep]
   {
     let manifest = observed.manifest

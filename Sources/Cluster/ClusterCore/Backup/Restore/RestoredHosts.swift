@@ -4,7 +4,7 @@ public import Base
 public struct RestoredHosts: Hashable, Sendable {
   public let localHost: Host
   /// The host history, including the hosts that the restore removes.
-  public private(set) var history: HostHistory
+  public private(set) var history: HostMembershipHistory
 
   /// Creates the list for a restore on a new host, which replaces all store and control plane
   /// hosts.
@@ -12,9 +12,10 @@ public struct RestoredHosts: Hashable, Sendable {
   /// If the new host has the name of an old host, it takes over that host's Node and pod CIDR.
   /// Otherwise, it gets the last unused pod CIDR, because hosts that joined after the backup have
   /// the first ones.
-  public init(new newHost: Host, history: HostHistory, podRange: IPv4Range) throws(RestoreRejection)
+  public init(new newHost: Host, history: HostMembershipHistory, podRange: IPv4Range)
+    throws(RestoreRejection)
   {
-    let old = history.includingMissing(HostList())
+    let old = history.includingUnregisteredHosts(HostList())
     try Self.checkConflicts(of: newHost, with: old.hosts.filter { !$0.roles.isServer })
     var host = newHost
     let usedIndexes = Set(old.hosts.map(\.podRangeIndex))
@@ -29,21 +30,21 @@ public struct RestoredHosts: Hashable, Sendable {
 
   /// Creates the list for a restore on a host that is already in the cluster. The other hosts are
   /// kept, except for the servers if `removesServers` is set.
-  public init(existing host: Host, history: HostHistory, removesServers: Bool)
+  public init(existing host: Host, history: HostMembershipHistory, removesServers: Bool)
     throws(RestoreRejection)
   {
     guard !history.removed.contains(host.uid) else { throw .hostWasRemoved(host.name) }
-    let others = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
+    let others = history.includingUnregisteredHosts(HostList()).hosts.filter { $0.uid != host.uid }
     try Self.checkConflicts(of: host, with: others.filter { !removesServers || !$0.roles.isServer })
     self.init(localHost: host, history: history, removesServers: removesServers)
   }
 
-  private init(localHost: Host, history: HostHistory, removesServers: Bool) {
+  private init(localHost: Host, history: HostMembershipHistory, removesServers: Bool) {
     var serving = localHost
     serving.isServing = true
     (self.localHost, self.history) = (serving, history)
     // Repeat, because removing a host can reveal an earlier host with the same name in the history.
-    while case let removed = self.history.includingMissing(HostList()).hosts.filter({
+    while case let removed = self.history.includingUnregisteredHosts(HostList()).hosts.filter({
       $0.uid != localHost.uid && ($0.name == localHost.name || removesServers && $0.roles.isServer)
     }), !removed.isEmpty {
       self.history.recordHosts(HostList(), removed: Set(removed.map(\.uid)))
@@ -59,8 +60,8 @@ public struct RestoredHosts: Hashable, Sendable {
 
   /// Returns the records to write to the restored store, which contains `stored`. The other store
   /// hosts have no member any more, so they do not serve until they have rejoined.
-  public func records(replacing stored: HostList) -> [Host] {
-    let others = history.includingMissing(stored).hosts.filter {
+  public func hostRecordsToWrite(replacing stored: HostList) -> [Host] {
+    let others = history.includingUnregisteredHosts(stored).hosts.filter {
       $0.name != localHost.name && $0.roles.isServer
     }
     let updated = others.map { host in
@@ -72,7 +73,7 @@ public struct RestoredHosts: Hashable, Sendable {
   }
 }
 
-extension HostHistory {
+extension HostMembershipHistory {
   /// Adds the removals, and the hosts whose names are not known yet. It replaces no known host.
   public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
     recordHosts(HostList(), removed: uids)
@@ -83,8 +84,8 @@ extension HostHistory {
 
   /// Adds `hosts`, which come from this host's other files, and then the hosts in a backup's
   /// history.
-  public mutating func addUnknownHosts(_ hosts: [Host], backup: HostHistory) {
+  public mutating func addUnknownHosts(_ hosts: [Host], backup: HostMembershipHistory) {
     addUnknownHosts(hosts, removed: backup.removed)
-    addUnknownHosts(backup.includingMissing(HostList()).hosts)
+    addUnknownHosts(backup.includingUnregisteredHosts(HostList()).hosts)
   }
 }

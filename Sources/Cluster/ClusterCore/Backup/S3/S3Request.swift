@@ -20,13 +20,13 @@ public struct S3Request: Sendable {
       .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
   }
 
-  public func url(_ access: S3Access) -> String {
+  public func url(_ access: S3ConnectionSettings) -> String {
     let bucket = access.isVirtualHosted ? location.bucket + "." : ""
     return access.endpoint.replacing(bytes: "://", with: "://" + bucket) + path(access)
       + (query.isEmpty ? "" : "?" + query)
   }
 
-  private func path(_ access: S3Access) -> String {
+  private func path(_ access: S3ConnectionSettings) -> String {
     let parts = [access.isVirtualHosted ? "" : location.bucket, location.key]
     return Self.percentEncoded(
       "/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
@@ -35,7 +35,7 @@ public struct S3Request: Sendable {
   /// Returns the header fields to send in addition to `host`. The signature covers the body, so
   /// the server rejects a body that was corrupted in transit.
   public func signedFields(
-    host: String, access: S3Access, now: WallTime, sha256: (Bytes) -> Bytes
+    host: String, access: S3ConnectionSettings, now: WallTime, sha256: (Bytes) -> Bytes
   ) -> [(name: String, value: String)] {
     let (time, bodyHash) = (now.basicFormat, Hex.encode(sha256(body)))
     var fields = [("x-amz-content-sha256", bodyHash), ("x-amz-date", time)]

@@ -3,7 +3,7 @@ public import Base
 /// One host's state for scheduled backups, which decides when to take the next one. It is saved on
 /// the host, so that it also advances while the store rejects writes.
 public struct BackupSchedule: Hashable, JSONRecord {
-  public private(set) var record: BackupRecord
+  public private(set) var record: HostBackupStatus
   /// The store revision of the settings that the last attempt used.
   private var settingsRevision: Int64 = 0
   /// The path of a verified backup that has not been uploaded yet.
@@ -31,7 +31,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
   /// A clock that was set back by less than this only delays the next backup.
   private static let clockTolerance = Duration.seconds(60)
 
-  public init(_ record: BackupRecord) {
+  public init(_ record: HostBackupStatus) {
     self.record = record
   }
 
@@ -113,7 +113,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
   /// Records an attempt as failed before it starts, so that a crash is reported and backs off.
   public mutating func beginAttempt(settingsRevision: Int64, now: WallTime) {
     self.settingsRevision = settingsRevision
-    record.lastFailure = BackupRecord.Failure(
+    record.lastFailure = HostBackupStatus.Failure(
       time: now, message: "the backup was interrupted", count: (record.lastFailure?.count ?? 0) + 1)
   }
 
@@ -122,22 +122,24 @@ public struct BackupSchedule: Hashable, JSONRecord {
     (pendingUpload, pendingSince) = (path, now)
   }
 
-  public mutating func recordSuccess(_ success: BackupRecord.Success) {
+  public mutating func recordSuccess(_ success: HostBackupStatus.Success) {
     (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
     isOutdated = false
   }
 
   /// Whether a new backup needs a test restore. Every backup gets one until a test passes.
-  public func needsRehearsal(_ settings: BackupSettings, now: WallTime) -> Bool {
+  public func needsTestRestore(_ settings: BackupSettings, now: WallTime) -> Bool {
     let passed = record.lastRehearsal.flatMap { $0.outcome == .passed ? $0.time : nil }
     return settings.rehearsalInterval > .zero
       && !Self.isWithin(settings.rehearsalInterval, of: passed, now)
   }
 
-  public mutating func finishRehearsal(_ result: RehearsalResult) { record.lastRehearsal = result }
+  public mutating func recordTestRestore(_ result: TestRestoreResult) {
+    record.lastRehearsal = result
+  }
 
   public mutating func recordFailure(_ message: String, now: WallTime) {
-    record.lastFailure = BackupRecord.Failure(
+    record.lastFailure = HostBackupStatus.Failure(
       time: now, message: message, count: record.lastFailure?.count ?? 1)
   }
 
@@ -147,12 +149,14 @@ public struct BackupSchedule: Hashable, JSONRecord {
     return elapsed > .zero - clockTolerance && elapsed < duration
   }
 
-  public static let jsonDefaults = BackupSchedule(BackupRecord.jsonDefaults)
+  public static let jsonDefaults = BackupSchedule(HostBackupStatus.jsonDefaults)
   public static let jsonMembers: Members = [
     .required("record", \.record), .optional("settingsRevision", \.settingsRevision),
-    .omittable("pendingUpload", \.pendingUpload), .omittable("pendingSince", \.pendingSince),
+    .omittedIfNullOrFalse("pendingUpload", \.pendingUpload),
+    .omittedIfNullOrFalse("pendingSince", \.pendingSince),
     .optional("localRetention", \.localRetention), .optional("s3Retention", \.s3Retention),
-    .omittable("keysDigest", \.keysDigest), .optional("isOutdated", \.isOutdated),
-    .omittable("directory", \.directory), .omittable("mountPoint", \.mountPoint),
+    .omittedIfNullOrFalse("keysDigest", \.keysDigest), .optional("isOutdated", \.isOutdated),
+    .omittedIfNullOrFalse("directory", \.directory),
+    .omittedIfNullOrFalse("mountPoint", \.mountPoint),
   ]
 }

@@ -35,9 +35,9 @@ public struct BackupSettings: Hashable, Sendable {
 
   public struct S3Destination: Hashable, Sendable {
     public var location: S3Location
-    public var access: S3Access
+    public var access: S3ConnectionSettings
 
-    public init(location: S3Location, access: S3Access) {
+    public init(location: S3Location, access: S3ConnectionSettings) {
       self.location = location
       self.access = access
     }
@@ -72,7 +72,7 @@ public struct BackupSettings: Hashable, Sendable {
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }
     guard let s3 = json?["s3"] else { return }
     guard let location = s3["url"]?.string.flatMap(S3Location.init),
-      let access = S3Access(s3["access"])
+      let access = S3ConnectionSettings(s3["access"])
     else { return nil }
     self.s3 = S3Destination(location: location, access: access)
   }

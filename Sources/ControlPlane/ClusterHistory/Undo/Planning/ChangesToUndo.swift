@@ -7,13 +7,13 @@ import Registry
 
 /// The changes that an undo reverts: those that the request names, and the deletions they caused.
 struct ChangesToUndo {
-  typealias Entry = HistoryIndex.Entry
+  typealias Entry = HistoryIndex.VersionEntry
 
   private var entries: [Int32: Entry] = [:]
   private(set) var firstEntries: [ObjectKey: Entry] = [:]
   private var firstRevision = Int64.max
   private var deletedUIDs: Set<String> = []
-  private(set) var tag: UndoTag
+  private(set) var tag: UndoClientName
   /// Later changes are not selected, so that the undo does not select its own writes.
   let until: Int64
   private(set) var notes: [String] = []
@@ -33,9 +33,9 @@ struct ChangesToUndo {
     let command = CRC32C.checksum(Bytes((parameters + [request.user]).joined(separator: "\n")))
     until = try reader.revisionParameter("until") ?? request.revision
     let id = CRC32C.checksum(Bytes("\(command) \(until) \(reader.now.milliseconds)"))
-    tag = UndoTag(
+    tag = UndoClientName(
       id: Int64(id), since: try reader.revisionParameter("since") ?? 0, command: Int64(command))
-    if let running = request["tag"].flatMap({ UndoTag.parse(Bytes($0)) }) {
+    if let running = request["tag"].flatMap({ UndoClientName.parse(Bytes($0)) }) {
       tag = running
     } else if let interrupted = interruptedUndoTag() {
       tag = interrupted
@@ -87,7 +87,7 @@ struct ChangesToUndo {
 
   private var index: HistoryIndex { reader.index }
 
-  private func interruptedUndoTag() -> UndoTag? {
+  private func interruptedUndoTag() -> UndoClientName? {
     let oldest = reader.now.milliseconds - Self.resumableMilliseconds
     for entry in index.entries.reversed() {
       guard entry.time.milliseconds > oldest else { break }
@@ -101,7 +101,7 @@ struct ChangesToUndo {
 
   private mutating func requestedChanges() throws -> [Entry] {
     let reader = reader
-    if reader.named != nil { _ = try reader.namedObject() }
+    if reader.named != nil { _ = try reader.requireRequestedObject() }
     if let id = try reader.integerParameter("id") {
       let found = index.entries(after: 0, through: until).filter {
         reader.undoTag(of: $0)?.id == id
@@ -138,7 +138,7 @@ struct ChangesToUndo {
   /// Returns the last change of the named object. A creation by an undo is skipped, so that
   /// repeating a command does not delete what it restored.
   private mutating func lastChange() throws -> [Entry] {
-    let (key, last) = try reader.namedObject()
+    let (key, last) = try reader.requireRequestedObject()
     var hasSkipped = false
     for entry in index.versions(from: last)
     where entry.revision <= until && reader.isUndoable(entry) {
@@ -171,8 +171,8 @@ struct ChangesToUndo {
     guard entry.operation == .update, reader.request["user"] == nil, isByOperator(entry),
       reader.undoTag(of: entry) == nil, let previous = reader.versionReplaced(by: entry)
     else { return false }
-    return try reader.declaredFields(entry).without("metadata")
-      == reader.declaredFields(previous).without("metadata")
+    return try reader.desiredStateFields(entry).without("metadata")
+      == reader.desiredStateFields(previous).without("metadata")
   }
 
   private func isByOperator(_ entry: Entry) -> Bool {
@@ -182,7 +182,8 @@ struct ChangesToUndo {
 
   /// Returns what to revert if the last change of the named object is its creation.
   private mutating func changesForCreation(_ entry: Entry, of key: ObjectKey) -> [Entry] {
-    let deletion = index.versions(from: index.previous(entry)).first(where: reader.isUndoable)
+    let deletion = index.versions(from: index.previousVersion(entry)).first(
+      where: reader.isUndoable)
     var message = reader.describe(entry, as: "created it")
     if let deletion, reader.mayRead(deletion) {
       // `kubectl replace --force` is one change, although it deletes and creates the object.
@@ -317,7 +318,9 @@ struct ChangesToUndo {
 }
 
 extension HistoryReader {
-  func undoTag(of entry: Entry) -> UndoTag? { UndoTag.parse(index.origin(of: entry).client) }
+  func undoTag(of entry: Entry) -> UndoClientName? {
+    UndoClientName.parse(index.origin(of: entry).client)
+  }
 
   /// Whether an entry can be undone. For a deletion that takes several writes, only the first can
   /// be undone. The deletion of a managed pod cannot be undone, because its controller replaces the
@@ -325,7 +328,7 @@ extension HistoryReader {
   func isUndoable(_ entry: Entry) -> Bool {
     guard isChange(entry), let key = key(of: entry) else { return false }
     return entry.operation.leavesActive
-      || index.previous(entry)?.operation.leavesActive ?? (key.kind != .pod)
+      || index.previousVersion(entry)?.operation.leavesActive ?? (key.kind != .pod)
   }
 }
 

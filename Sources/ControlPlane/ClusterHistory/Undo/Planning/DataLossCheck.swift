@@ -31,13 +31,14 @@ struct DataLossCheck {
     for write in writes {
       let loss: String? =
         switch (write.live, write.target, write.key.kind) {
-        case (let live?, nil, _): lossByDeletion(of: live, at: write.key)
-        case (let live?, let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
+        case (let live?, nil, _): deletionLossWarning(of: live, at: write.key)
+        case (let live?, let target?, .persistentVolume):
+          updateLossWarning(ofVolume: live, to: target)
         case (let live, let target?, .statefulSet):
-          lossByScaling(live, to: .init(target))
+          scalingLossWarning(live, to: .init(target))
             ?? missingClaimWarning(of: .init(target), at: write.key)
         case (let live?, let target?, let kind) where kind.isCustom:
-          lossByOperator(of: live, to: target)
+          operatorLossWarning(of: live, to: target)
         default: nil
         }
       if let loss { conflicts.append("\(reader.displayName(of: write.key)): \(loss)") }
@@ -46,7 +47,7 @@ struct DataLossCheck {
 
   private var view: ClusterView { reader.request.view }
 
-  private func lossByDeletion(of root: StoredObject, at key: ObjectKey) -> String? {
+  private func deletionLossWarning(of root: StoredObject, at key: ObjectKey) -> String? {
     if Self.hasData(root) { return "deleting it can delete the data in its volume" }
     let deleted = objects(deletedWith: root)
     let found =
@@ -88,7 +89,8 @@ struct DataLossCheck {
 
   /// Returns a message if updating the volume would delete its data. A provisioner deletes a
   /// released volume even if another claim is about to bind to it.
-  private mutating func lossByUpdate(ofVolume live: StoredObject, to target: JSONObject) -> String?
+  private mutating func updateLossWarning(ofVolume live: StoredObject, to target: JSONObject)
+    -> String?
   {
     let volume = CoreV1.PersistentVolume(target)
     guard volume.spec.persistentVolumeReclaimPolicy != "Retain" else { return nil }
@@ -106,8 +108,8 @@ struct DataLossCheck {
 
   /// Returns a message if the update could make an operator delete claims, which it may do when a
   /// count is lowered or a list element is removed.
-  private func lossByOperator(of live: StoredObject, to target: JSONObject) -> String? {
-    let reduced = FieldChange.declaredChanges(from: live.json, to: target).first {
+  private func operatorLossWarning(of live: StoredObject, to target: JSONObject) -> String? {
+    let reduced = FieldChange.desiredStateChanges(from: live.json, to: target).first {
       $0.path.hasPrefix(bytes: "spec.")
         && ($0.new?.int64 ?? 0 < $0.old?.int64 ?? 0
           || $0.new?.array?.count ?? 0 < $0.old?.array?.count ?? 0)
@@ -118,7 +120,7 @@ struct DataLossCheck {
     return "reducing \(reduced.path) could make its operator delete \(displayName(of: claim))"
   }
 
-  private func lossByScaling(_ live: StoredObject?, to set: AppsV1.StatefulSet) -> String? {
+  private func scalingLossWarning(_ live: StoredObject?, to set: AppsV1.StatefulSet) -> String? {
     guard set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled == "Delete" else { return nil }
     let stems = Set(
       set.spec.volumeClaimTemplates.map { "\($0.metadata.name)-\(set.metadata.name)" })
@@ -169,7 +171,7 @@ struct DataLossCheck {
     return !object.meta.isEphemeralClaim
   }
 
-  private func creationEntry(of object: StoredObject) -> HistoryIndex.Entry? {
+  private func creationEntry(of object: StoredObject) -> HistoryIndex.VersionEntry? {
     let versions = reader.index.versions(from: reader.index.entry(of: object.keyBytes))
     return versions.first { $0.revision == object.createRevision } ?? Array(versions).last
   }

@@ -43,7 +43,7 @@ struct PlannedWrite {
     ]
     var (object, fields) = (target, [FieldChange]())
     if let live, let target {
-      fields = FieldChange.declaredChanges(from: live.json, to: target)
+      fields = FieldChange.desiredStateChanges(from: live.json, to: target)
       object?.editMember("metadata") { $0["resourceVersion"] = resourceVersion }
     }
     return UndoStep(

@@ -15,18 +15,18 @@ struct UndoPlanner {
   private var writes: [PlannedWrite] = []
   /// The writes that let retained volumes bind to their restored claims.
   private var reservations: [ObjectKey: PlannedWrite] = [:]
-  private var readiness: ReadinessCheck
+  private var readiness: PostUndoReadinessCheck
 
   init(_ reader: HistoryReader) throws {
     self.reader = reader
     selection = try ChangesToUndo(reader)
-    readiness = ReadinessCheck(selection, reader)
+    readiness = PostUndoReadinessCheck(selection, reader)
     plan = UndoPlan(id: selection.tag.id, tag: selection.tag.text, until: selection.until)
     (plan.notes, plan.problems) = (selection.notes, selection.problems)
     plan.terminating = selection.remainingDependents.map(reader.displayName)
     for (key, entry) in selection.firstEntries.sorted(by: { $0.value.position < $1.value.position })
     where !key.containers.contains(where: isDeletedByThisUndo) {
-      try planWrites(ObjectUndo(key, from: entry.revision, selection, reader))
+      try planWrites(RevertedObjectState(key, from: entry.revision, selection, reader))
     }
     let losses = DataLossCheck(writes, selection, reader)
     let later = losses.awaitingBinding.union(reservations.keys)
@@ -56,9 +56,11 @@ struct UndoPlanner {
       }
   }
 
-  private mutating func planWrites(_ undo: ObjectUndo) throws {
+  private mutating func planWrites(_ undo: RevertedObjectState) throws {
     let (key, title) = (undo.key, reader.displayName(of: undo.key))
-    if key.kind == .pod, let live = undo.live, ObjectRestoration.isRegenerated(.pod, live.meta) {
+    if key.kind == .pod, let live = undo.live,
+      DeletedObjectRecreation.isRecreatedByController(.pod, live.meta)
+    {
       if key == reader.named { plan.problems.append("\(title): a controller manages it") }
       return
     }
@@ -94,13 +96,13 @@ struct UndoPlanner {
         plan.recovering.append(
           "/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")
       }
-      if FieldChange.declaredChanges(from: live.json, to: target).isEmpty { return }
+      if FieldChange.desiredStateChanges(from: live.json, to: target).isEmpty { return }
     case (.some, nil): break
     case (nil, .some):
       let advice =
         key.kind == .persistentVolumeClaim ? " (if a pod uses it, scale its workload to 0)" : ""
       if view[key] != nil { plan.terminating.append(title + advice) }
-      let rollout = try UnfinishedRollout(of: key, at: selection.revisionBefore(key), reader)
+      let rollout = try WorkloadRevisionRestorer(of: key, at: selection.revisionBefore(key), reader)
       writes += rollout.writes
       if let problem = rollout.problem { plan.problems.append("\(title): \(problem)") }
     }
@@ -111,10 +113,10 @@ struct UndoPlanner {
 
   /// Returns the object to write instead of a deleted one, or nil if there is none.
   private mutating func restoredObject(
-    _ last: JSONObject, _ undo: ObjectUndo, _ deletion: HistoryIndex.Entry
+    _ last: JSONObject, _ undo: RevertedObjectState, _ deletion: HistoryIndex.VersionEntry
   ) throws -> JSONObject? {
     let title = reader.displayName(of: undo.key)
-    let restoration = try ObjectRestoration(
+    let restoration = try DeletedObjectRecreation(
       of: last, at: undo.key, deletion: deletion, selection, reader)
     guard let live = undo.live else {
       plan.notes += restoration.notes.map { "\(title): \($0)" }
@@ -156,7 +158,7 @@ struct UndoPlanner {
   /// Returns the object with references to the owners that were restored after it, and with current
   /// UIDs in the references that the undo adds. The garbage collector would delete an object that
   /// refers to an owner's old UID.
-  private func withCurrentOwners(_ target: JSONObject, _ undo: ObjectUndo) -> JSONObject {
+  private func withCurrentOwners(_ target: JSONObject, _ undo: RevertedObjectState) -> JSONObject {
     var object = AnyKind.Object(target)
     let desired = object.metadata.ownerReferences
     var present = Set(undo.live?.meta.owners.map(\.uid) ?? [])
@@ -167,7 +169,7 @@ struct UndoPlanner {
     }
     var owners = desired.filter { present.contains($0.uid) }
     let added = desired.filter { !present.contains($0.uid) } + undo.formerOwners
-    for owner in ObjectRestoration.currentOwnerReferences(added, of: undo.key, in: view)
+    for owner in DeletedObjectRecreation.currentOwnerReferences(added, of: undo.key, in: view)
     where !owners.contains(where: { $0.uid == owner.uid }) {
       owners.append(owner)
     }

@@ -68,8 +68,8 @@ public struct PolicyDecisions {
     }
   }
 
-  public var notes: AdmissionNotes {
-    var notes = AdmissionNotes()
+  public var notes: AdmissionWarningsAndAnnotations {
+    var notes = AdmissionWarningsAndAnnotations()
     notes.warnings = warnings
     notes.auditAnnotations = annotations.mapValues { $0.joined(separator: ", ") }
     if !auditedFailures.isEmpty {

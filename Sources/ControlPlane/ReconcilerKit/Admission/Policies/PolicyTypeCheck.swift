@@ -11,7 +11,9 @@ public enum PolicyTypeCheck {
   private static let kindsMax = 10
 
   /// Returns the policy's `status.typeChecking`.
-  public static func status(of json: JSONObject, among types: APITypes = APITypes()) -> JSONValue {
+  public static func status(
+    of json: JSONObject, among types: APIResourceRegistry = APIResourceRegistry()
+  ) -> JSONValue {
     let untyped = AdmissionPolicy(json)
     let params = untyped.paramKind.flatMap {
       types.table.resource(apiVersion: $0.apiVersion, kind: $0.name)
@@ -41,7 +43,8 @@ public enum PolicyTypeCheck {
     return warnings.isEmpty ? [:] : ["expressionWarnings": .array(warnings)]
   }
 
-  private static func kinds(of policy: AdmissionPolicy, among types: APITypes) -> [Kind] {
+  private static func kinds(of policy: AdmissionPolicy, among types: APIResourceRegistry) -> [Kind]
+  {
     let named = types.table.resources.map(\.kind).filter(policy.filter.matchesExplicitly)
     let sorted = named.sorted { ($0.group, $0.version, $0.name) < ($1.group, $1.version, $1.name) }
     return Array(sorted.prefix(kindsMax))

@@ -6,8 +6,8 @@ import Objects
 public enum WebhookResponse: Equatable, Sendable {
   /// No valid response was received, for the given reason. The webhook's failure policy applies.
   case failed(String)
-  case allowed(patch: Bytes?, AdmissionNotes)
-  case denied(AdmissionDenial, AdmissionNotes)
+  case allowed(patch: Bytes?, AdmissionWarningsAndAnnotations)
+  case denied(AdmissionDenial, AdmissionWarningsAndAnnotations)
 
   public static func callFailed(_ reason: String) -> WebhookResponse {
     .failed("failed to call webhook: \(reason)")
@@ -29,7 +29,7 @@ public enum WebhookResponse: Equatable, Sendable {
   }
 
   private init(_ response: JSONValue, from webhook: String) {
-    var notes = AdmissionNotes()
+    var notes = AdmissionWarningsAndAnnotations()
     notes.warnings = response.stringArray("warnings").filter { !$0.isEmpty }
     for member in response["auditAnnotations"]?.object?.members ?? [] {
       notes.auditAnnotations["\(webhook)/\(member.name)"] = member.value.string

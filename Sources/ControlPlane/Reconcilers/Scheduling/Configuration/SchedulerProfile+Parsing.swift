@@ -116,15 +116,16 @@ extension SchedulerProfile {
   }
 
   private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError)
-    -> [ResourceScores.ShapePoint]
+    -> [ResourceScores.UtilizationShapePoint]
   {
-    var points: [ResourceScores.ShapePoint] = []
+    var points: [ResourceScores.UtilizationShapePoint] = []
     for entry in try field.list() {
       try entry.rejectUnknownMembers(["utilization", "score"])
-      let point = ResourceScores.ShapePoint(
-        utilization: (try entry["utilization"].ifPresent?.integer(in: 0...100) ?? 0) * Score.max
+      let point = ResourceScores.UtilizationShapePoint(
+        utilization: (try entry["utilization"].ifPresent?.integer(in: 0...100) ?? 0)
+          * ScoreScale.max
           / 100,
-        score: (try entry["score"].ifPresent?.integer(in: 0...10) ?? 0) * Score.max / 10)
+        score: (try entry["score"].ifPresent?.integer(in: 0...10) ?? 0) * ScoreScale.max / 10)
       guard point.utilization > points.last?.utilization ?? -1 else {
         throw entry.error("utilization must be higher than in the previous entry of this list")
       }

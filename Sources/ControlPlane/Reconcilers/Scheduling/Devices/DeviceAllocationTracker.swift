@@ -37,14 +37,14 @@ struct DeviceAllocationTracker {
   }
 
   /// Returns the guards for binding the pod; nil while a claim is not reserved for it.
-  func bindingGuards(of filter: DeviceFilter, for pod: StoredObject) -> [Guard]? {
+  func bindingGuards(of filter: DeviceFilter, for pod: StoredObject) -> [StepPrecondition]? {
     guard filter.claims.allSatisfy({ $0.isReserved(for: pod) }) else { return nil }
     return filter.claims.prefix(Self.guardsMax).map { .unchanged($0.object) }
   }
 
   /// Records that the pod is placed on a node, and returns the next writes for its claims.
   mutating func reserveDevices(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState)
-    -> [Step]
+    -> [WriteStep]
   {
     guard let outcome = filter.allocationResult(on: node) else { return [] }
     usage = outcome.usage
@@ -57,14 +57,14 @@ struct DeviceAllocationTracker {
         needsFinalizer
         ? .addingFinalizer(claim.object, named: ResourceClaim.finalizer)
         : claim.reserveIntent(for: pod, allocating: allocation)
-      return Step([intent], guards: [.exists(pod)])
+      return WriteStep([intent], guards: [.exists(pod)])
     }
   }
 
   /// Returns the writes that release the claims of an unschedulable pod. Their devices may be on a
   /// node that the pod can no longer use, and other pods may need them.
-  func releaseSteps(_ filter: DeviceFilter, for pod: StoredObject) -> [Step] {
+  func releaseSteps(_ filter: DeviceFilter, for pod: StoredObject) -> [WriteStep] {
     filter.claims.filter { $0.isReserved(for: pod) && written[$0.object.key] == nil }
-      .map { Step([$0.releaseIntent(by: pod.meta.uid)], guards: [.unchanged(pod)]) }
+      .map { WriteStep([$0.releaseIntent(by: pod.meta.uid)], guards: [.unchanged(pod)]) }
   }
 }

@@ -24,7 +24,8 @@ final class DeviceFilter {
           throw UnschedulableError(
             message: "the pod's claims have more than \(DeviceSearch.podMax) requests")
         }
-        let options = try DeviceRequestOption.options(for: request, in: view, budget: budget)
+        let options = try DeviceRequestAlternative.parseAlternatives(
+          for: request, in: view, budget: budget)
         requests.append(
           .init(claim: index, options: options, constraints: claim.devices.constraints))
       }
@@ -104,7 +105,7 @@ final class DeviceFilter {
   }
 
   /// Returns the term for the nodes that can use all of the devices; nil if every node can.
-  private static func nodeSelectorTerm(for devices: [OfferedDevice], on node: String)
+  private static func nodeSelectorTerm(for devices: [ResourceSliceDevice], on node: String)
     -> CoreV1.NodeSelectorTerm?
   {
     if devices.contains(where: { $0.node != nil || $0.view.bindsToNode == true }) {

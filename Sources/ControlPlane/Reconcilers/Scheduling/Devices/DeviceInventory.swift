@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 
 /// A device that a ResourceSlice offers.
-struct OfferedDevice {
+struct ResourceSliceDevice {
   let id: ID
   let view: ResourceV1.Device
   let input: DeviceSelector.DeviceInput
@@ -49,21 +49,21 @@ struct OfferedDevice {
 /// needed.
 final class DeviceInventory {
   /// The counter amounts that are not consumed by stored claims, in thousandths.
-  private(set) var freeCounters: [OfferedDevice.ID: Int128] = [:]
+  private(set) var freeCounters: [ResourceSliceDevice.ID: Int128] = [:]
   private let view: ClusterView
-  private var pools: [ObjectGroup: [OfferedDevice]] = [:]
+  private var pools: [IndexedObjectGroup: [ResourceSliceDevice]] = [:]
 
   init(_ view: ClusterView) {
     self.view = view
   }
 
   /// Returns the devices that a node can use, its own first.
-  func devices(on node: ObjectMeta) -> [OfferedDevice] {
-    var seen: Set<ObjectGroup> = []
+  func devices(on node: ObjectMeta) -> [ResourceSliceDevice] {
+    var seen: Set<IndexedObjectGroup> = []
     let slices = view.members(of: .slices(node: node.name)) + view.members(of: .slices(node: ""))
-    return slices.flatMap { slice -> [OfferedDevice] in
+    return slices.flatMap { slice -> [ResourceSliceDevice] in
       let spec = ResourceV1.ResourceSlice(slice).spec
-      let pool = ObjectGroup.pool(driver: spec.driver, name: spec.pool.name)
+      let pool = IndexedObjectGroup.pool(driver: spec.driver, name: spec.pool.name)
       guard seen.insert(pool).inserted else { return [] }
       let devices = pools[pool] ?? readPoolDevices(driver: spec.driver, pool: spec.pool.name)
       pools[pool] = devices
@@ -72,7 +72,7 @@ final class DeviceInventory {
   }
 
   /// Returns no devices while the driver is still publishing the pool's newest generation.
-  private func readPoolDevices(driver: String, pool: String) -> [OfferedDevice] {
+  private func readPoolDevices(driver: String, pool: String) -> [ResourceSliceDevice] {
     let all = view.members(of: .pool(driver: driver, name: pool)).map {
       ResourceV1.ResourceSlice($0).spec
     }
@@ -84,14 +84,15 @@ final class DeviceInventory {
     let allocated = Set(
       results.filter { $0.driver == driver && $0.pool == pool && $0.adminAccess != true }.map(
         \.device))
-    var devices: [OfferedDevice] = []
+    var devices: [ResourceSliceDevice] = []
     for slice in slices {
       for set in slice.sharedCounters {
         freeCounters.merge(
-          OfferedDevice.counterAmounts(set.counters, set: set.name, in: slice), uniquingKeysWith: +)
+          ResourceSliceDevice.counterAmounts(set.counters, set: set.name, in: slice),
+          uniquingKeysWith: +)
       }
       for view in slice.devices {
-        var device = OfferedDevice(view, in: slice)
+        var device = ResourceSliceDevice(view, in: slice)
         device.isAllocated = allocated.contains(view.name)
         if device.isAllocated {
           freeCounters.merge(device.consumption.mapValues(-), uniquingKeysWith: +)

@@ -7,8 +7,8 @@ extension FilterFailure {
 
 /// The devices and counters that the current plan has allocated.
 struct DeviceUsage {
-  fileprivate var devices: Set<OfferedDevice.ID> = []
-  fileprivate var counters: [OfferedDevice.ID: Int128] = [:]
+  fileprivate var devices: Set<ResourceSliceDevice.ID> = []
+  fileprivate var counters: [ResourceSliceDevice.ID: Int128] = [:]
 }
 
 /// A backtracking search for the devices of a pod's unallocated claims on one node.
@@ -16,23 +16,23 @@ struct DeviceSearch {
   private(set) var picks: [SelectedDevice] = []
   private(set) var usage: DeviceUsage
   private let requests: [ClaimRequest]
-  private let devices: [OfferedDevice]
-  private let freeCounters: [OfferedDevice.ID: Int128]
+  private let devices: [ResourceSliceDevice]
+  private let freeCounters: [ResourceSliceDevice.ID: Int128]
   /// The devices that each option selects, by request index and option name.
-  private var selected: [Int: [String: [OfferedDevice]]] = [:]
+  private var selected: [Int: [String: [ResourceSliceDevice]]] = [:]
   private var stepsLeft = 100_000
   private let budget: DeviceSearchBudget
 
   struct ClaimRequest {
     let claim: Int
-    let options: [DeviceRequestOption]
+    let options: [DeviceRequestAlternative]
     let constraints: [ResourceV1.DeviceConstraint]
   }
 
   struct SelectedDevice {
     let claim: Int
-    let option: DeviceRequestOption
-    let device: OfferedDevice
+    let option: DeviceRequestAlternative
+    let device: ResourceSliceDevice
   }
 
   /// The maximum number of devices in one claim, as the API defines it.
@@ -46,7 +46,7 @@ struct DeviceSearch {
   ) {
     (self.requests, self.usage, devices) = (requests, usage, inventory.devices(on: node))
     (freeCounters, self.budget) = (inventory.freeCounters, budget)
-    budget.addNodeAllowance(deviceCount: devices.count)
+    budget.increaseBudgetForNode(deviceCount: devices.count)
   }
 
   /// Fills `picks`, or throws the reason why the node cannot satisfy the requests.
@@ -68,11 +68,11 @@ struct DeviceSearch {
     return false
   }
 
-  private mutating func matchingDevices(of option: DeviceRequestOption, at index: Int)
-    throws(FilterFailure) -> [OfferedDevice]
+  private mutating func matchingDevices(of option: DeviceRequestAlternative, at index: Int)
+    throws(FilterFailure) -> [ResourceSliceDevice]
   {
     if let known = selected[index]?[option.name] { return known }
-    var found: [OfferedDevice] = []
+    var found: [ResourceSliceDevice] = []
     for device in devices where try option.selects(device, budget: budget) { found.append(device) }
     selected[index, default: [:]][option.name] = found
     return found
@@ -80,7 +80,8 @@ struct DeviceSearch {
 
   /// Picks `count` more devices for an option, and then satisfies the later requests.
   private mutating func pickDevices(
-    _ count: Int, of candidates: ArraySlice<OfferedDevice>, for option: DeviceRequestOption,
+    _ count: Int, of candidates: ArraySlice<ResourceSliceDevice>,
+    for option: DeviceRequestAlternative,
     at index: Int
   ) throws(FilterFailure) -> Bool {
     guard count > 0 else { return try satisfyRequests(from: index + 1) }
@@ -111,7 +112,7 @@ struct DeviceSearch {
     return false
   }
 
-  private func isFree(_ device: OfferedDevice, for option: DeviceRequestOption) -> Bool {
+  private func isFree(_ device: ResourceSliceDevice, for option: DeviceRequestAlternative) -> Bool {
     option.hasAdminAccess
       || !usage.devices.contains(device.id)
         && device.consumption.allSatisfy {
@@ -121,7 +122,7 @@ struct DeviceSearch {
 
   /// Returns whether the device meets the claim's constraints, together with its other devices.
   private func meetsConstraints(
-    _ device: OfferedDevice, _ option: DeviceRequestOption, _ request: ClaimRequest,
+    _ device: ResourceSliceDevice, _ option: DeviceRequestAlternative, _ request: ClaimRequest,
     alongside siblings: [SelectedDevice]
   ) -> Bool {
     guard !siblings.contains(where: { $0.device.id == device.id }) else { return false }

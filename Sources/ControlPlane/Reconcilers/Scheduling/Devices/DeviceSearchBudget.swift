@@ -20,7 +20,7 @@ final class DeviceSearchBudget {
 
   var remaining: Int { allowance + Self.reserve - usedReserve }
 
-  func addNodeAllowance(deviceCount: Int) {
+  func increaseBudgetForNode(deviceCount: Int) {
     allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
   }
 
@@ -45,7 +45,7 @@ struct DeviceSearchBackoff {
   /// The maximum delay. A longer one means that the clock was set back, and is ignored.
   private static let delayMillisecondsMax: Int64 = 600_000
 
-  mutating func charge(_ cost: Int, to namespace: String, now: WallTime) {
+  mutating func chargeSearchCost(_ cost: Int, to namespace: String, now: WallTime) {
     guard cost > 0 else { return }
     usedUntil = usedUntil.filter {
       (1...Self.delayMillisecondsMax).contains($0.value - now.milliseconds)

@@ -26,7 +26,8 @@ enum InterPodFilters {
     -> FilterFailure?
   {
     guard !topology.domainCounts.isEmpty || !topology.requiredAffinity.isEmpty else { return nil }
-    func hasPodsInDomain(_ role: TopologyCounts.RelationKind, by key: String? = nil) -> Bool {
+    func hasPodsInDomain(_ role: TopologyCounts.AffinityRelationKind, by key: String? = nil) -> Bool
+    {
       topology.domainCounts.contains {
         $0.role == role && (key == nil || $0.topologyKey == key) && $0.podCount(at: node) > 0
       }

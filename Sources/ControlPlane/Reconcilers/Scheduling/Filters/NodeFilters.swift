@@ -11,13 +11,15 @@ struct NodeFilters {
   func isFeasible(_ node: NodeState) -> Bool {
     InterPodFilters.firstFailure(in: topology, by: node) == nil
       && ResourceFilters.fits(requirements, on: node)
-      && StaticFilters.firstFailure(of: requirements, by: node) == nil
+      && NodePropertyFilters.firstFailure(of: requirements, by: node) == nil
       && volumes?.rejectionReason(by: node) == nil && devices?.rejectionReason(by: node) == nil
   }
 
   /// Returns the failures of the first filter that has any, in Kubernetes' filter order.
   func firstFilterFailures(by node: NodeState) -> [FilterFailure] {
-    if let failure = StaticFilters.firstFailure(of: requirements, by: node) { return [failure] }
+    if let failure = NodePropertyFilters.firstFailure(of: requirements, by: node) {
+      return [failure]
+    }
     let resourceFailures = ResourceFilters.firstFilterFailures(of: requirements, by: node)
     guard resourceFailures.isEmpty else { return resourceFailures }
     let last =
@@ -27,7 +29,7 @@ struct NodeFilters {
   }
 
   func allFailures(by node: NodeState) -> [FilterFailure] {
-    StaticFilters.allFailures(of: requirements, by: node)
+    NodePropertyFilters.allFailures(of: requirements, by: node)
       + ResourceFilters.allFailures(of: requirements, by: node)
       + [volumes?.rejectionReason(by: node), devices?.rejectionReason(by: node)].compactMap(\.self)
       + InterPodFilters.allFailures(in: topology, by: node)
@@ -35,7 +37,7 @@ struct NodeFilters {
 }
 
 /// Tests whether a pod would fit on one node if some of its pods were removed.
-struct PreemptionTrial {
+struct PreemptionSimulation {
   private(set) var node: NodeState
   private var filters: NodeFilters
   private let conflictingPods: Set<StoreKey>

@@ -15,12 +15,12 @@ struct DisruptionBudgetTracker {
   }
 
   /// Returns the pods whose eviction would violate a budget, if they are evicted in this order.
-  mutating func protectedPodKeys(among pods: [StoredObject]) -> Set<StoreKey> {
+  mutating func budgetViolatingPodKeys(among pods: [StoredObject]) -> Set<StoreKey> {
     var spent: [StoreKey: Int64] = [:]
     return Set(
       pods.filter { pod in
         do {
-          guard let budget = try VoluntaryEviction.budgetToSpend(on: pod, in: view) else {
+          guard let budget = try VoluntaryEviction.applicableBudget(on: pod, in: view) else {
             return false
           }
           spent[budget.stored.key, default: 0] += 1
@@ -40,17 +40,17 @@ struct DisruptionBudgetTracker {
   /// next plan. A forced eviction bypasses the budget.
   mutating func evictionStep(
     of pod: StoredObject, _ options: DeleteOptions, isForced: Bool, at now: WallTime
-  ) -> Step? {
+  ) -> WriteStep? {
     if let budget = budget(of: pod), !written.insert(budget.stored.key).inserted { return nil }
     do {
       return try VoluntaryEviction.step(evicting: pod, options, in: view, at: now)
     } catch {
-      return isForced ? Step([.delete(pod, options)]) : nil
+      return isForced ? WriteStep([.delete(pod, options)]) : nil
     }
   }
 
   private func budget(of pod: StoredObject) -> DisruptionBudget? {
-    try? VoluntaryEviction.budgetToSpend(on: pod, in: view)
+    try? VoluntaryEviction.applicableBudget(on: pod, in: view)
   }
 
   private mutating func remainingDisruptions(of budget: DisruptionBudget) -> Int64 {

@@ -72,10 +72,10 @@ struct Preemption {
     _ budgets: inout DisruptionBudgetTracker
   ) -> Result<NodeAndVictims, Failure> {
     let node = snapshot.nodes[nodeIndex]
-    guard StaticFilters.firstFailure(of: signature.requirements, by: node) == nil else {
+    guard NodePropertyFilters.firstFailure(of: signature.requirements, by: node) == nil else {
       return .failure(.notHelpful)
     }
-    var (trial, lowerPriority) = (PreemptionTrial(filters, on: node), [AssignedPod]())
+    var (trial, lowerPriority) = (PreemptionSimulation(filters, on: node), [AssignedPod]())
     for assigned in node.assignedPods where !assigned.node.isEmpty {
       let isRemoved =
         assigned.podClass.state == .terminating || earlierVictims.contains(assigned.pod.key)
@@ -87,7 +87,7 @@ struct Preemption {
     // pods.
     guard trial.fits else { return .failure(.notHelpful) }
     lowerPriority.sort(by: Self.isMoreImportant)
-    let protected = budgets.protectedPodKeys(among: lowerPriority.reversed().map(\.pod))
+    let protected = budgets.budgetViolatingPodKeys(among: lowerPriority.reversed().map(\.pod))
     var victims: [AssignedPod] = []
     for isProtected in [true, false] {
       for assigned in lowerPriority where protected.contains(assigned.pod.key) == isProtected {
@@ -97,7 +97,7 @@ struct Preemption {
         victims.append(assigned)
       }
     }
-    let violations = budgets.protectedPodKeys(among: victims.map(\.pod)).count
+    let violations = budgets.budgetViolatingPodKeys(among: victims.map(\.pod)).count
     guard violations == 0 || mayViolateBudgets else { return .failure(.budget) }
     victims.sort(by: Self.isMoreImportant)
     return .success(

@@ -59,18 +59,18 @@ struct ClusterChanges {
     if (storageChanged && hasClaims) || (namespacesChanged && hasInterPodTerms) { return true }
     let topology = TopologyCounts(of: signature.podClass, namespaceLabels: snapshot.namespaceLabels)
     if podClasses.contains(where: topology.isAffected) { return true }
-    let canPreempt = signature.mayPreempt && snapshot.hasPod(below: signature.priority)
+    let canPreempt = signature.mayPreempt && snapshot.hasPodWithPriority(below: signature.priority)
     for name in freed {
       guard let node = snapshot.node(named: name),
-        StaticFilters.firstFailure(of: pod, by: node) == nil
+        NodePropertyFilters.firstFailure(of: pod, by: node) == nil
       else { continue }
       if canPreempt || ResourceFilters.fits(pod, on: node) { return true }
     }
     return formerNodes.contains { name, before in
       guard let before, let node = snapshot.node(named: name) else { return true }
-      let failure = StaticFilters.firstFailure(of: pod, by: node)
+      let failure = NodePropertyFilters.firstFailure(of: pod, by: node)
       // Node labels determine topology domains and the reachability of volumes.
-      return failure != StaticFilters.firstFailure(of: pod, by: before)
+      return failure != NodePropertyFilters.firstFailure(of: pod, by: before)
         || (failure == nil && !node.hasSameCapacity(of: before)) || hasInterPodTerms || hasClaims
     }
   }

@@ -26,8 +26,8 @@ struct QueueCursor: Comparable {
     let requested = pod.pod?.requirements.requests ?? ResourceAmounts()
     let allocatable = (packs ? snapshot.nodes.first?.info.allocatable : nil) ?? ResourceAmounts()
     size =
-      Score.proportionalScore(requested.cpuMilli, of: allocatable.cpuMilli)
-      + Score.proportionalScore(requested.memoryBytes, of: allocatable.memoryBytes)
+      ScoreScale.proportionalScore(requested.cpuMilli, of: allocatable.cpuMilli)
+      + ScoreScale.proportionalScore(requested.memoryBytes, of: allocatable.memoryBytes)
   }
 
   func advanced(to pod: StoredObject) -> QueueCursor {

@@ -10,15 +10,15 @@ import ReconcilerKit
 /// while it waits.
 struct SchedulingQueue {
   /// The buckets by number. Numbers increase in creation order.
-  private(set) var buckets: [Int: Bucket] = [:]
+  private(set) var buckets: [Int: PendingPodBucket] = [:]
   private(set) var active: Set<Int> = []
-  private var numbers: [Bucket.Name: Int] = [:]
+  private var numbers: [PendingPodBucket.Name: Int] = [:]
   private var bucketOfPod: [StoreKey: Int] = [:]
   /// The unschedulable buckets with pods whose status may not show the scheduling failure yet.
   private var bucketsToReport: Set<Int> = []
   private var nextNumber = 0
 
-  struct Bucket {
+  struct PendingPodBucket {
     enum Name: Hashable {
       case equivalent(PodSchedulingSignature)
       /// The pods of a group are scheduled together, even if they differ.
@@ -28,7 +28,7 @@ struct SchedulingQueue {
     let name: Name
     /// Sorted by `CreationOrder`.
     fileprivate(set) var pods: [StoredObject] = []
-    fileprivate var verdict: UnschedulableVerdict?
+    fileprivate var verdict: UnschedulableDiagnosis?
     fileprivate var unreportedPods: Set<StoreKey> = []
     /// No pod's status may be updated before this time.
     fileprivate var nextReportTime: WallTime?
@@ -71,7 +71,8 @@ struct SchedulingQueue {
 
   private mutating func add(_ pod: StoredObject) {
     let group = PodGroup(pod.meta)
-    let name = group.map { Bucket.Name.group($0.name) } ?? .equivalent(PodSchedulingSignature(pod))
+    let name =
+      group.map { PendingPodBucket.Name.group($0.name) } ?? .equivalent(PodSchedulingSignature(pod))
     let number = numbers[name] ?? addBucket(name)
     let index = buckets[number]?.sortedIndex(of: pod) ?? 0
     bucketOfPod[pod.key] = number
@@ -83,16 +84,16 @@ struct SchedulingQueue {
     bucketsToReport.insert(number)
   }
 
-  private mutating func addBucket(_ name: Bucket.Name) -> Int {
+  private mutating func addBucket(_ name: PendingPodBucket.Name) -> Int {
     nextNumber += 1
-    (numbers[name], buckets[nextNumber]) = (nextNumber, Bucket(name: name))
+    (numbers[name], buckets[nextNumber]) = (nextNumber, PendingPodBucket(name: name))
     active.insert(nextNumber)
     return nextNumber
   }
 
   // MARK: - Unschedulable pods
 
-  mutating func markUnschedulable(_ number: Int, because verdict: UnschedulableVerdict) {
+  mutating func markUnschedulable(_ number: Int, because verdict: UnschedulableDiagnosis) {
     active.remove(number)
     bucketsToReport.insert(number)
     guard var bucket = buckets[number], bucket.verdict != verdict else { return }
@@ -129,7 +130,7 @@ struct SchedulingQueue {
       var wait = bucket.nextReportTime.map {
         Duration.milliseconds($0.milliseconds - now.milliseconds)
       }
-      if !(wait.map { $0 > .zero && $0 <= UnschedulableReport.interval } ?? false) {
+      if !(wait.map { $0 > .zero && $0 <= UnschedulableStatusUpdate.interval } ?? false) {
         let stepCount = plan.steps.count
         wait = nil
         for pod in bucket.pods
@@ -138,7 +139,7 @@ struct SchedulingQueue {
             wait = .zero
             break
           }
-          let report = UnschedulableReport(pod: pod, verdict: verdict, now: now)
+          let report = UnschedulableStatusUpdate(pod: pod, verdict: verdict, now: now)
           if let step = report.step {
             plan.steps.append(step)
           } else if let due = report.delay {

@@ -62,7 +62,8 @@ struct NodeRanking {
     in snapshot: SchedulerSnapshot, tieBreaker: UInt64
   ) {
     let (pod, node) = (signature.requirements, snapshot.nodes[nodeIndex])
-    guard ResourceFilters.fits(pod, on: node), StaticFilters.firstFailure(of: pod, by: node) == nil
+    guard ResourceFilters.fits(pod, on: node),
+      NodePropertyFilters.firstFailure(of: pod, by: node) == nil
     else { return }
     feasible.insert(nodeIndex)
     let traits = NodeScoringTraits(

@@ -40,7 +40,7 @@ struct NodeScores {
     switch plugin {
     case .taintToleration:
       return Self.normalizedScores(scoreEachCandidate { Self.untoleratedTaintCount(pod, $0) }).map {
-        Score.max - $0
+        ScoreScale.max - $0
       }
     case .nodeAffinity:
       return pod.preferredNodes.isEmpty
@@ -61,7 +61,7 @@ struct NodeScores {
 
   private static func normalizedScores(_ numbers: [Int64]) -> [Int64] {
     let most = numbers.max() ?? 0
-    return numbers.map { Score.proportionalScore($0, of: most) }
+    return numbers.map { ScoreScale.proportionalScore($0, of: most) }
   }
 
   static func untoleratedTaintCount(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
@@ -111,7 +111,7 @@ struct NodeScores {
       return saturatingSum(sum, part)
     }
     let (least, most) = (Int64(23) << 20, Int64(signature.images.count) * 1000 << 20)
-    return Score.proportionalScore(bytes - least, of: most - least)
+    return ScoreScale.proportionalScore(bytes - least, of: most - least)
   }
 }
 

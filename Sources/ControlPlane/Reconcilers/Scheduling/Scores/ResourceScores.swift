@@ -13,11 +13,11 @@ struct ResourceScores: Equatable {
     case mostAllocated
     /// RequestedToCapacityRatio: a piecewise linear function through points of increasing
     /// utilization.
-    case ratio([ShapePoint])
+    case ratio([UtilizationShapePoint])
   }
 
   /// A point of the RequestedToCapacityRatio function. Both values range from 0 to `Score.max`.
-  struct ShapePoint: Hashable {
+  struct UtilizationShapePoint: Hashable {
     let utilization: Int64
     let score: Int64
   }
@@ -28,7 +28,7 @@ struct ResourceScores: Equatable {
   }
 
   /// Whether fuller nodes score higher (bin packing).
-  var packs: Bool { score(at: Score.max) > score(at: 0) }
+  var packs: Bool { score(at: ScoreScale.max) > score(at: 0) }
 
   /// NodeResourcesFit: the weighted mean of the resources' scores.
   func fitScore(_ pod: PodRequirements, on node: NodeState) -> Int64 {
@@ -45,13 +45,13 @@ struct ResourceScores: Equatable {
   /// deviation of two numbers is half their difference. A pod that requests neither scores 0.
   static func balancedAllocationScore(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     guard pod.requests.cpuMilli > 0 || pod.requests.memoryBytes > 0 else { return 0 }
-    let cpu = Score.proportionalScore(
+    let cpu = ScoreScale.proportionalScore(
       saturatingSum(node.requested.cpuMilli, pod.requests.cpuMilli),
       of: node.info.allocatable.cpuMilli)
-    let memory = Score.proportionalScore(
+    let memory = ScoreScale.proportionalScore(
       saturatingSum(node.requested.memoryBytes, pod.requests.memoryBytes),
       of: node.info.allocatable.memoryBytes)
-    return Score.max - abs(cpu - memory) / 2
+    return ScoreScale.max - abs(cpu - memory) / 2
   }
 
   /// Returns nil for a resource that the node lacks, and for an extended resource that the pod does
@@ -69,12 +69,12 @@ struct ResourceScores: Equatable {
       guard requested > 0 || name == "ephemeral-storage" else { return nil }
       used = saturatingSum(node.requested.amount(ofAny: name), requested)
     }
-    return allocatable > 0 ? Score.proportionalScore(used, of: allocatable) : nil
+    return allocatable > 0 ? ScoreScale.proportionalScore(used, of: allocatable) : nil
   }
 
   private func score(at utilization: Int64) -> Int64 {
     switch strategy {
-    case .leastAllocated: return Score.max - utilization
+    case .leastAllocated: return ScoreScale.max - utilization
     case .mostAllocated: return utilization
     case .ratio(let points):
       guard let next = points.firstIndex(where: { utilization <= $0.utilization }) else {

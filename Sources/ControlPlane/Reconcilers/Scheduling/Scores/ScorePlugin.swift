@@ -19,7 +19,7 @@ enum ScorePlugin: String, CaseIterable {
 
 /// Scores range from 0 to `max`. The unit is a hundredth of a Kubernetes point, so that a small pod
 /// on a large node still makes a difference.
-enum Score {
+enum ScoreScale {
   static let max: Int64 = 10_000
 
   /// Returns `part` of `total` as a score, or 0 if `total` is 0.

@@ -30,7 +30,7 @@ struct SpreadScores {
 
   /// Spreads a pod's siblings over nodes and zones.
   init(
-    _ siblingCounts: SchedulerSnapshot.SiblingCounts, _ defaults: DefaultMaxSkews,
+    _ siblingCounts: SchedulerSnapshot.SpreadGroupPodCounts, _ defaults: DefaultMaxSkews,
     _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot
   ) {
     if let maxSkew = defaults.overNodes {
@@ -70,7 +70,8 @@ struct SpreadScores {
     let (least, most) = (known.min() ?? 0, known.max() ?? 0)
     return rawScores.map { rawScore in
       guard let rawScore else { return 0 }
-      return most == 0 ? Score.max : Score.proportionalScore(most + least - rawScore, of: most)
+      return most == 0
+        ? ScoreScale.max : ScoreScale.proportionalScore(most + least - rawScore, of: most)
     }
   }
 

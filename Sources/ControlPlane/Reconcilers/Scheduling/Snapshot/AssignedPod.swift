@@ -8,7 +8,7 @@ struct AssignedPod {
   let requirements: PodRequirements
   let priority: Int64
   let podClass: PodEquivalenceClass
-  let siblings: SiblingGroup?
+  let siblings: DefaultSpreadGroup?
   let group: PodGroup.Name?
 
   /// `state` applies unless the pod is being deleted.
@@ -20,7 +20,7 @@ struct AssignedPod {
     podClass = PodEquivalenceClass(
       namespace: meta.namespace, labels: meta.labels, interPodTerms: info?.affinityRules,
       state: meta.isBeingDeleted ? .terminating : state)
-    siblings = SiblingGroup(meta)
+    siblings = DefaultSpreadGroup(meta)
     group = PodGroup(meta)?.name
   }
 
@@ -82,7 +82,7 @@ final class PodEquivalenceClass: Hashable, Sendable {
 }
 
 /// Pods that do the same work, and are spread so that one node failure does not affect all of them.
-enum SiblingGroup: Hashable {
+enum DefaultSpreadGroup: Hashable {
   /// The pods of one controller.
   case owner(uid: String)
   /// Pods without a controller that have the same namespace and labels.

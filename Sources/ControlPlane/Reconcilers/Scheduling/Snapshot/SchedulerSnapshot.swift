@@ -10,8 +10,8 @@ struct SchedulerSnapshot {
   private(set) var podClasses: [PodEquivalenceClass: [Int: Int64]] = [:]
   /// The pod classes whose affinities may affect other pods.
   private(set) var classesWithAffinity: Set<PodEquivalenceClass> = []
-  private var podClassIndex = PodClassIndex()
-  private(set) var siblingCounts: [SiblingGroup: SiblingCounts] = [:]
+  private var podClassIndex = EquivalenceClassLabelIndex()
+  private(set) var siblingCounts: [DefaultSpreadGroup: SpreadGroupPodCounts] = [:]
   /// The number of pods with each priority.
   private(set) var priorities: [Int64: Int64] = [:]
   /// The number of bound, non-terminating pods in each pod group.
@@ -25,7 +25,7 @@ struct SchedulerSnapshot {
   /// corresponds to `version`.
   private var journal: [Int] = []
 
-  struct SiblingCounts: Equatable {
+  struct SpreadGroupPodCounts: Equatable {
     var byNode: [Int: Int64] = [:]
     var byZone: [String: Int64] = [:]
   }
@@ -35,7 +35,7 @@ struct SchedulerSnapshot {
   init(_ view: ClusterView) {
     for object in view.objects(.namespace) { update(old: nil, new: object, in: view) }
     for object in view.objects(.node) {
-      view.beginProcessing(.key(object.key))
+      view.recordKeyForCrashReport(.key(object.key))
       update(old: nil, new: object, in: view)
     }
   }
@@ -45,10 +45,12 @@ struct SchedulerSnapshot {
   /// Returns a superset of the classes that this one's terms select, or whose terms select this
   /// one.
   func podClasses(relatedTo podClass: PodEquivalenceClass) -> [PodEquivalenceClass] {
-    podClassIndex.candidates(for: podClass).map(Array.init) ?? Array(podClasses.keys)
+    podClassIndex.possiblyRelatedClasses(for: podClass).map(Array.init) ?? Array(podClasses.keys)
   }
 
-  func hasPod(below priority: Int64) -> Bool { priorities.keys.contains { $0 < priority } }
+  func hasPodWithPriority(below priority: Int64) -> Bool {
+    priorities.keys.contains { $0 < priority }
+  }
 
   /// Returns the indexes of the nodes that changed since a version, or nil if it is too old.
   func changedNodeIndexes(since earlier: Int) -> ArraySlice<Int>? {
@@ -81,7 +83,8 @@ struct SchedulerSnapshot {
     priorities.adjustCount(assigned.priority, by: step)
     if let group = assigned.group, podClass.state == .active { groups.adjustCount(group, by: step) }
     if let siblings = assigned.siblings, podClass.state != .terminating {
-      siblingCounts[siblings, default: SiblingCounts()].byNode.adjustCount(nodeIndex, by: step)
+      siblingCounts[siblings, default: SpreadGroupPodCounts()].byNode.adjustCount(
+        nodeIndex, by: step)
       if let zone = nodes[nodeIndex].zone {
         siblingCounts[siblings]?.byZone.adjustCount(zone, by: step)
       }

@@ -10,7 +10,7 @@ struct TopologyCounts {
 
   /// How other pods in the same domain relate to this pod. A domain is the set of nodes that share
   /// a label value.
-  enum RelationKind {
+  enum AffinityRelationKind {
     /// Pods that match all required affinity terms of the pod being scheduled.
     case affinity
     /// Pods that match a required anti-affinity term of the pod being scheduled.
@@ -24,7 +24,7 @@ struct TopologyCounts {
   }
 
   struct DomainCounts {
-    let role: RelationKind
+    let role: AffinityRelationKind
     let topologyKey: String
     var byDomain: [String: Int64] = [:]
 
@@ -33,7 +33,7 @@ struct TopologyCounts {
     }
   }
 
-  private typealias Relation = (role: RelationKind, topologyKey: String, weight: Int64)
+  private typealias Relation = (role: AffinityRelationKind, topologyKey: String, weight: Int64)
 
   init(of own: PodEquivalenceClass, namespaceLabels: [String: [String: String]]) {
     (self.own, self.namespaceLabels) = (own, namespaceLabels)
@@ -44,7 +44,9 @@ struct TopologyCounts {
     let terms = own.interPodTerms?.spread ?? []
     spreads = SpreadConstraintCounts.makeEmptyCounts(of: terms, for: signature, snapshot.nodes)
     for podClass in snapshot.podClasses(relatedTo: own) {
-      let (relations, spreading) = (relations(of: podClass), spreadIndexes(counting: podClass))
+      let (relations, spreading) = (
+        affinityRelations(of: podClass), spreadConstraintIndexes(counting: podClass)
+      )
       guard !relations.isEmpty || !spreading.isEmpty else { continue }
       for (nodeIndex, pods) in snapshot.podClasses[podClass] ?? [:] {
         adjustCounts(relations, spreading, on: snapshot.nodes[nodeIndex], by: pods)
@@ -66,7 +68,9 @@ struct TopologyCounts {
 
   /// Returns whether adding or removing a pod of that class can change a filter's result.
   func isAffected(by podClass: PodEquivalenceClass) -> Bool {
-    relations(of: podClass).contains { $0.role != .preferred && $0.role != .existingAffinity }
+    affinityRelations(of: podClass).contains {
+      $0.role != .preferred && $0.role != .existingAffinity
+    }
       || (own.interPodTerms?.spread ?? []).contains {
         $0.isRequired && isCounted(podClass, for: $0)
       }
@@ -75,7 +79,9 @@ struct TopologyCounts {
   /// Counts pods that are added to a node, or removed if `step` is negative.
   mutating func adjustCounts(_ podClass: PodEquivalenceClass, on node: NodeState, by step: Int64) {
     guard own.interPodTerms != nil || podClass.interPodTerms != nil else { return }
-    adjustCounts(relations(of: podClass), spreadIndexes(counting: podClass), on: node, by: step)
+    adjustCounts(
+      affinityRelations(of: podClass), spreadConstraintIndexes(counting: podClass), on: node,
+      by: step)
   }
 
   private mutating func adjustCounts(
@@ -90,10 +96,11 @@ struct TopologyCounts {
     }
   }
 
-  private func relations(of other: PodEquivalenceClass) -> [Relation] {
+  private func affinityRelations(of other: PodEquivalenceClass) -> [Relation] {
     var found: [Relation] = []
     func addRelations(
-      _ role: RelationKind, _ terms: [ParsedPodAffinityTerm]?, about pod: PodEquivalenceClass,
+      _ role: AffinityRelationKind, _ terms: [ParsedPodAffinityTerm]?,
+      about pod: PodEquivalenceClass,
       weight: Int64 = 1
     ) {
       for term in terms ?? [] where selects(term, pod) {
@@ -114,7 +121,7 @@ struct TopologyCounts {
     return found
   }
 
-  private func spreadIndexes(counting podClass: PodEquivalenceClass) -> [Int] {
+  private func spreadConstraintIndexes(counting podClass: PodEquivalenceClass) -> [Int] {
     spreads.indices.filter { isCounted(podClass, for: spreads[$0].term) }
   }
 

@@ -102,14 +102,14 @@ struct VolumeBindingTracker {
 
   /// Records that the filter's pod is placed on a node, and returns the steps that bind or
   /// provision its volumes there.
-  mutating func reserveVolumes(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
+  mutating func reserveVolumes(_ filter: VolumeFilter, on node: NodeState) -> [WriteStep] {
     claimsInUse.formUnion(filter.claimStates.map(\.claim.key))
     return (filter.chooseVolumes(on: node) ?? []).map { claim, volume in
-      let guards: [Guard] = [.unchanged(claim.object), .unchanged(node.object)]
+      let guards: [StepPrecondition] = [.unchanged(claim.object), .unchanged(node.object)]
       if let volume, let reservation = volume.reserveIntent(for: claim) {
         chosen[claim.key] = .binding(volume)
         free.removeAll { $0.name == volume.name }
-        return Step([reservation], guards: guards)
+        return WriteStep([reservation], guards: guards)
       }
       chosen[claim.key] = .provisioning(node: node.name)
       if claim.isLocal(in: view) {
@@ -118,7 +118,7 @@ struct VolumeBindingTracker {
       }
       var updated = CoreV1.PersistentVolumeClaim(claim.object)
       updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = node.name
-      return Step([.update(from: claim.object, to: updated.json)], guards: guards)
+      return WriteStep([.update(from: claim.object, to: updated.json)], guards: guards)
     }
   }
 }

@@ -44,7 +44,9 @@ struct VolumeFilter {
     }
   }
 
-  var guards: [Guard] { claimStates.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
+  var guards: [StepPrecondition] {
+    claimStates.prefix(Self.guardsMax).map { .unchanged($0.claim.object) }
+  }
 
   func rejectionReason(by node: NodeState) -> FilterFailure? {
     guard conflictingPods.isEmpty else { return .claimInUse }

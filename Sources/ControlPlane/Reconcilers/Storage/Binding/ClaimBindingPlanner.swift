@@ -99,14 +99,14 @@ struct ClaimBindingPlanner {
     let intents = references.isEmpty ? phases.compactMap(\.self) : references
     guard intents.isEmpty else {
       return ReconcilePlan([
-        Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])
+        WriteStep(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])
       ])
     }
     guard claim.needsExpansion, volume.provisioner != LocalProvisioner.identity else {
       return .nothing
     }
     let message = "waiting for an external controller to expand this PVC"
-    return .recording([.normal(claim.object, "ExternalExpanding", message)], in: view)
+    return .recordingEvents([.normal(claim.object, "ExternalExpanding", message)], in: view)
   }
 
   private func bindClaimIntent(_ volume: PersistentVolume) -> WriteIntent? {
@@ -139,13 +139,13 @@ struct ClaimBindingPlanner {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.status.phase = "Lost"
     (updated.status.accessModes, updated.status.capacity) = ([], .empty)
-    return .writing(
+    return .singleWrite(
       .updateStatus(from: claim.object, to: updated.json),
       guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
       event: .warning(claim.object, reason, message))
   }
 
   private func planWarningEvent(_ reason: String, _ message: String) -> ReconcilePlan {
-    .recording([.warning(claim.object, reason, message)], in: view)
+    .recordingEvents([.warning(claim.object, reason, message)], in: view)
   }
 }

@@ -17,7 +17,7 @@ struct PendingClaimPlanner {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     if claim.className == nil, let name = DefaultStorageClass.name(in: view) {
       updated.spec.storageClassName = name
-      return .writing(.update(from: claim.object, to: updated.json))
+      return .singleWrite(.update(from: claim.object, to: updated.json))
     }
     guard let name = claim.className, !name.isEmpty else {
       return planNormalEvent(
@@ -38,7 +38,7 @@ struct PendingClaimPlanner {
     guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
       updated.metadata.annotations[Self.betaProvisionerAnnotation] = provisioner
       updated.metadata.annotations[Self.provisionerAnnotation] = provisioner
-      return .writing(.update(from: claim.object, to: updated.json))
+      return .singleWrite(.update(from: claim.object, to: updated.json))
     }
     guard provisioner == LocalProvisioner.identity else {
       let message = """
@@ -49,15 +49,15 @@ struct PendingClaimPlanner {
       return planNormalEvent("ExternalProvisioning", message)
     }
     let request = LocalVolumeRequest(claim: claim, storage: storage)
-    return .recording(
+    return .recordingEvents(
       request.rejectionReason.map { [request.makeFailureEvent($0)] } ?? [], in: view)
   }
 
   private func planNormalEvent(_ reason: String, _ message: String) -> ReconcilePlan {
-    .recording([PlannedEvent.normal(claim.object, reason, message)], in: view)
+    .recordingEvents([PlannedEvent.normal(claim.object, reason, message)], in: view)
   }
 
   private func planFailureEvent(_ message: String) -> ReconcilePlan {
-    .recording([.warning(claim.object, "ProvisioningFailed", message)], in: view)
+    .recordingEvents([.warning(claim.object, "ProvisioningFailed", message)], in: view)
   }
 }

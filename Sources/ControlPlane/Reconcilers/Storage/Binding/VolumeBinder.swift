@@ -23,7 +23,7 @@ public struct VolumeBinder: Reconciler {
     -> [WorkKey]
   {
     guard let key = (new ?? old)?.objectKey else { return [] }
-    func memberKeys(_ group: ObjectGroup) -> [WorkKey] {
+    func memberKeys(_ group: IndexedObjectGroup) -> [WorkKey] {
       view.members(of: group).map { .key($0.key) }
     }
     switch key.kind {

@@ -64,6 +64,6 @@ struct VolumeReleasePlanner {
   private func planGuardedWrite(_ intent: WriteIntent?, event: PlannedEvent? = nil) -> ReconcilePlan
   {
     guard let intent else { return .nothing }
-    return .writing(intent, guards: volume.claimGuards(in: view), event: event)
+    return .singleWrite(intent, guards: volume.claimGuards(in: view), event: event)
   }
 }

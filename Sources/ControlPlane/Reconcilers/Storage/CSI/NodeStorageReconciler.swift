@@ -59,11 +59,11 @@ public struct NodeStorageReconciler: Reconciler {
     }
     // The labels are written first, because a provisioner reads those that the CSINode lists.
     guard node.isEquivalent(to: updated.json) else {
-      return .writing(.update(from: node, to: updated.json))
+      return .singleWrite(.update(from: node, to: updated.json))
     }
     let intent = reported.flatMap { _ in Self.csiNodeIntent(listing: drivers, of: node, in: view) }
-    return intent.map { ReconcilePlan.writing($0, guards: [.exists(node)]) }
-      ?? .recording(events, in: view)
+    return intent.map { ReconcilePlan.singleWrite($0, guards: [.exists(node)]) }
+      ?? .recordingEvents(events, in: view)
   }
 
   private static func makeCSINodeDriver(_ report: JSONValue) -> StorageV1.CSINodeDriver {

@@ -16,7 +16,7 @@ struct NodeVolumeAttachment {
   let phase: Phase?
   private let id: CSIVolumeID
   private let name: String
-  private let operation: VolumeOperation
+  private let operation: NodeVolumeOperation
   /// Whether the driver has an attach step.
   private let requiresAttach: Bool
   private let view: ClusterView
@@ -48,7 +48,7 @@ struct NodeVolumeAttachment {
   init(of id: CSIVolumeID, to node: String, users: [ConsumerPod], in view: ClusterView) {
     (self.id, self.node, self.users, self.view) = (id, node, users, view)
     name = id.attachmentName(node: node)
-    operation = VolumeOperation(node: node, name: name, view: view)
+    operation = NodeVolumeOperation(node: node, name: name, view: view)
     phase = Phase(operation.entry)
     let driver = view[ObjectKey(.csiDriver, name: id.driver)].map { StorageV1.CSIDriver($0).spec }
     let required = driver?.attachRequired ?? true
@@ -76,15 +76,16 @@ struct NodeVolumeAttachment {
     if case .ready? = operation.outcome { true } else { false }
   }
 
-  var nextStep: Step? {
+  var nextStep: WriteStep? {
     guard let user = users.first, phase != .detaching else { return stepTowardDetached }
     guard requiresAttach else { return allowMountStep(for: user) }
     guard let attachment else {
       let creation = WriteIntent.create(.volumeAttachment, newAttachment(of: user.volume))
-      return Step((phase == nil ? [desiredVolumeIntent(.attaching, .release)] : []) + [creation])
+      return WriteStep(
+        (phase == nil ? [desiredVolumeIntent(.attaching, .release)] : []) + [creation])
     }
     guard status?.attached == true, !attachment.meta.isBeingDeleted else {
-      return phase == nil ? Step([desiredVolumeIntent(.attaching, .release)]) : nil
+      return phase == nil ? WriteStep([desiredVolumeIntent(.attaching, .release)]) : nil
     }
     var step = allowMountStep(for: user)
     step?.guards.append(.unchanged(attachment))
@@ -96,34 +97,36 @@ struct NodeVolumeAttachment {
     return step
   }
 
-  private var stepTowardDetached: Step? {
+  private var stepTowardDetached: WriteStep? {
     switch phase {
     case nil: return nil
-    case .inUse: return Step([desiredVolumeIntent(.releasing, .release)])
-    case .attaching: return Step([desiredVolumeIntent(.detaching, .release)])
+    case .inUse: return WriteStep([desiredVolumeIntent(.releasing, .release)])
+    case .attaching: return WriteStep([desiredVolumeIntent(.detaching, .release)])
     case .releasing:
-      if operation.outcome == .deleted { return Step([desiredVolumeIntent(.detaching, .release)]) }
+      if operation.outcome == .deleted {
+        return WriteStep([desiredVolumeIntent(.detaching, .release)])
+      }
       let key = ObjectKey(.node, name: node)
       guard view[key].map(PodGarbageCollector.isOutOfService) ?? !view.isUnreadable(.object(key))
       else { return nil }
-      return Step(
+      return WriteStep(
         [desiredVolumeIntent(.detaching, .release)], guards: [.unchangedOrAbsent(key, in: view)])
     case .detaching:
       guard let attachment else {
-        return Step(operation.removalIntents, guards: [.absent(.object(attachmentKey))])
+        return WriteStep(operation.removalIntents, guards: [.absent(.object(attachmentKey))])
       }
-      return attachment.meta.isBeingDeleted ? nil : Step([.delete(attachment)])
+      return attachment.meta.isBeingDeleted ? nil : WriteStep([.delete(attachment)])
     }
   }
 
   /// Returns the write that lets the node mount the volume, or nil if the entry is up to date.
-  private func allowMountStep(for user: ConsumerPod) -> Step? {
+  private func allowMountStep(for user: ConsumerPod) -> WriteStep? {
     let desired = DesiredVolumeState.use(
       .init(
         accessMode: user.volume.spec.accessModes.first ?? "",
         publishContext: status?.attachmentMetadata.dictionary ?? [:],
         expandedBytes: user.expandedBytes))
-    return desired == operation.desired ? nil : Step([desiredVolumeIntent(.inUse, desired)])
+    return desired == operation.desired ? nil : WriteStep([desiredVolumeIntent(.inUse, desired)])
   }
 
   private func desiredVolumeIntent(_ phase: Phase, _ desired: DesiredVolumeState) -> WriteIntent {

@@ -36,7 +36,7 @@ struct VolumeAttachments {
 
   var plan: ReconcilePlan {
     let attachedNodes = attachedNodes
-    var steps: [Step] = []
+    var steps: [WriteStep] = []
     var events: [PlannedEvent] = []
     var attachingNode: String?
     for node in nodes {
@@ -52,7 +52,7 @@ struct VolumeAttachments {
       if let step = node.nextStep { steps.append(step) } else { events += node.failures }
     }
     guard steps.isEmpty else { return ReconcilePlan(steps, order: .independent) }
-    return finishedResize.map { ReconcilePlan([$0]) } ?? .recording(events, in: view)
+    return finishedResize.map { ReconcilePlan([$0]) } ?? .recordingEvents(events, in: view)
   }
 
   /// The nodes to which the volume may be attached. Another controller may have attached it.
@@ -72,7 +72,7 @@ struct VolumeAttachments {
   }
 
   /// The write that completes a resize, once every node that uses the volume has expanded it.
-  private var finishedResize: Step? {
+  private var finishedResize: WriteStep? {
     let using = nodes.filter { $0.phase == .inUse }
     guard let user = using.first?.users.first, user.expandedBytes != nil,
       using.allSatisfy(\.isApplied)
@@ -80,7 +80,7 @@ struct VolumeAttachments {
     let text =
       "MountVolume.NodeExpandVolume succeeded for volume \"\(user.volume.name)\" "
       + using.map(\.node).joined(separator: ", ")
-    return Step(
+    return WriteStep(
       [user.claim.resizeStatusIntent(capacity: user.volume.capacity, at: now)],
       guards: [.unchanged(user.volume.object)],
       event: .normal(user.claim.object, "FileSystemResizeSuccessful", text))

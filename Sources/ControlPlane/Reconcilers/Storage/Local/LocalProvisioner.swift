@@ -60,7 +60,7 @@ public struct LocalProvisioner: Reconciler {
     guard case .key(.desiredVolume(let node, let name)) = key,
       let location = LocalVolumeID(node: node, name: name)
     else { return .nothing }
-    let operation = VolumeOperation(node: node, name: name, view: view)
+    let operation = NodeVolumeOperation(node: node, name: name, view: view)
     guard let volume = PersistentVolume(view[location.volumeKey]),
       LocalVolumeID(of: volume.object) == location
     else { return LocalVolumeCreation(location: location, operation: operation, view: view).plan }

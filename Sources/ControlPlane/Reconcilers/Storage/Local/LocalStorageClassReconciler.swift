@@ -31,6 +31,6 @@ public struct LocalStorageClassReconciler: Reconciler {
     storage.provisioner = LocalProvisioner.identity
     storage.volumeBindingMode = "WaitForFirstConsumer"
     storage.allowVolumeExpansion = true
-    return .writing(.create(.storageClass, storage.json))
+    return .singleWrite(.create(.storageClass, storage.json))
   }
 }

@@ -4,7 +4,7 @@ import ReconcilerKit
 /// Plans the next write for a local volume that has no PersistentVolume yet.
 struct LocalVolumeCreation {
   let location: LocalVolumeID
-  let operation: VolumeOperation
+  let operation: NodeVolumeOperation
   let view: ClusterView
 
   var plan: ReconcilePlan {
@@ -71,7 +71,7 @@ struct LocalVolumeCreation {
       return planGuardedWrites(
         [.create(.persistentVolume, volume), operation.desiredStateIntent(.retain(bytes: bytes))],
         event: makeSuccessEvent(claim, unlimitedBecause: request.isUnlimited ? nil : reason))
-    case .failed(let cause): return .recording([request.makeFailureEvent(cause)], in: view)
+    case .failed(let cause): return .recordingEvents([request.makeFailureEvent(cause)], in: view)
     case .awaitsRestart, .deleted, nil: return .nothing
     }
   }
@@ -93,7 +93,7 @@ struct LocalVolumeCreation {
   {
     let event = request.makeFailureEvent("node \"\(location.node)\" \(state)")
     // A volume that is being recovered cannot be rescheduled, because no other node has its data.
-    if case .recover = request.desiredState { return .recording([event], in: view) }
+    if case .recover = request.desiredState { return .recordingEvents([event], in: view) }
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
     var intents: [WriteIntent] = [.update(from: request.claim.object, to: updated.json)]
@@ -101,9 +101,10 @@ struct LocalVolumeCreation {
       intents.append(operation.desiredStateIntent(.deleteIfEmpty))
     }
     let guards = [
-      Guard.unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
+      StepPrecondition.unchangedOrAbsent(location.nodeKey, in: view),
+      .absent(.object(location.volumeKey)),
     ]
-    return ReconcilePlan([Step(intents, guards: guards, event: event)])
+    return ReconcilePlan([WriteStep(intents, guards: guards, event: event)])
   }
 
   /// Deletes an unneeded volume if it is empty. Waits until the cache is as recent as the node's
@@ -122,9 +123,9 @@ struct LocalVolumeCreation {
     -> ReconcilePlan
   {
     let claim = VolumeClaim(event?.regarding).map {
-      [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]
+      [StepPrecondition.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]
     }
     let guards = (claim ?? []) + [.unchangedOrAbsent(location.volumeKey, in: view)]
-    return ReconcilePlan([Step(intents, guards: guards, event: event)])
+    return ReconcilePlan([WriteStep(intents, guards: guards, event: event)])
   }
 }

@@ -7,7 +7,7 @@ import ReconcilerKit
 struct LocalVolumeSyncPlanner {
   let volume: PersistentVolume
   let location: LocalVolumeID
-  let operation: VolumeOperation
+  let operation: NodeVolumeOperation
   let view: ClusterView
   let now: WallTime
 
@@ -17,13 +17,13 @@ struct LocalVolumeSyncPlanner {
     if operation.desired?.deletesData == true { return planDeletion() }
     let claim = volume.reservingClaim(in: view)
     if let claim, claim.volumeName == volume.name {
-      return planOwnerUpdate(of: claim) ?? planRetention(for: claim)
+      return planOwnerUpdate(of: claim) ?? planSizeSync(for: claim)
     }
     // Keep the volume while a claim that was bound to it exists, regardless of the volume's
     // `claimRef`.
     let referencingClaims = view.members(of: .claims(referencing: volume.name)).compactMap(
       VolumeClaim.init)
-    if referencingClaims.contains(where: \.wasBound) { return planRetention(for: nil) }
+    if referencingClaims.contains(where: \.wasBound) { return planSizeSync(for: nil) }
     // The claim is checked directly, because the phase can be written by any client.
     let hasLostClaim = !volume.claimUID.isEmpty && claim?.volumeName.isEmpty != true
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
@@ -38,7 +38,7 @@ struct LocalVolumeSyncPlanner {
       ])
     }
     return volume.meta.isBeingDeleted
-      ? planGuardedWrites([finalizerRemoval]) : planRetention(for: nil)
+      ? planGuardedWrites([finalizerRemoval]) : planSizeSync(for: nil)
   }
 
   private var hasFinalizer: Bool { volume.meta.finalizers.contains(LocalProvisioner.finalizer) }
@@ -53,10 +53,10 @@ struct LocalVolumeSyncPlanner {
     guard hasFinalizer else { return .nothing }
     if operation.outcome == .deleted { return planGuardedWrites([finalizerRemoval]) }
     if view[node] == nil {
-      return .writing(finalizerRemoval, guards: [.absent(.object(node))])
+      return .singleWrite(finalizerRemoval, guards: [.absent(.object(node))])
     }
     guard case .failed(let cause)? = operation.outcome else { return .nothing }
-    return .recording([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
+    return .recordingEvents([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
   }
 
   /// The namespace may no longer exist when the volume is deleted, so the volume records its UID.
@@ -66,11 +66,13 @@ struct LocalVolumeSyncPlanner {
     else { return nil }
     var updated = CoreV1.PersistentVolume(volume.object)
     updated.metadata.annotations[VolumeRecovery.ownerAnnotation] = owner
-    let guards = [Guard.unchanged(claim.object), .unchangedOrAbsent(claim.namespaceKey, in: view)]
-    return .writing(.update(from: volume.object, to: updated.json), guards: guards)
+    let guards = [
+      StepPrecondition.unchanged(claim.object), .unchangedOrAbsent(claim.namespaceKey, in: view),
+    ]
+    return .singleWrite(.update(from: volume.object, to: updated.json), guards: guards)
   }
 
-  private func planRetention(for claim: VolumeClaim?) -> ReconcilePlan {
+  private func planSizeSync(for claim: VolumeClaim?) -> ReconcilePlan {
     let expandingClaim = claim?.needsExpansion == true ? claim : nil
     let capacity = max(volume.capacity, expandingClaim?.request ?? .zero)
     let desired = DesiredVolumeState.retain(bytes: max(capacity.value, 1))
@@ -90,7 +92,7 @@ struct LocalVolumeSyncPlanner {
     case .awaitsRestart: return expandingClaim.map(planResizePendingCondition) ?? .nothing
     case .failed(let cause):
       let reason = expandingClaim == nil ? "VolumeConditionAbnormal" : "VolumeResizeFailed"
-      return .recording([.warning(claim?.object ?? volume.object, reason, cause)], in: view)
+      return .recordingEvents([.warning(claim?.object ?? volume.object, reason, cause)], in: view)
     case .deleted, nil: return .nothing
     }
   }
@@ -126,6 +128,6 @@ struct LocalVolumeSyncPlanner {
     -> ReconcilePlan
   {
     let guards = [.unchanged(volume.object)] + volume.claimGuards(in: view)
-    return ReconcilePlan([Step(intents, guards: guards, event: event)])
+    return ReconcilePlan([WriteStep(intents, guards: guards, event: event)])
   }
 }

@@ -78,7 +78,7 @@ struct FilterFailureDetails {
       })
   }
 
-  private func describePodCounts(_ role: TopologyCounts.RelationKind) -> String {
+  private func describePodCounts(_ role: TopologyCounts.AffinityRelationKind) -> String {
     formatList(
       filters.topology.domainCounts.filter { $0.role == role && $0.podCount(at: node) > 0 }
         .map { "\(describeDomain($0.topologyKey)) has \(pluralize($0.podCount(at: node), "pod"))" }

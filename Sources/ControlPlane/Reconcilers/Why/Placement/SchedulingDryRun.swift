@@ -116,7 +116,7 @@ struct SchedulingDryRun {
     let order = indexes.indices.sorted { (columns[0][$1], $0) < (columns[0][$0], $1) }
     return [titles]
       + order.map { row in
-        [snapshot.nodes[indexes[row]].name] + columns.map { String($0[row] * 100 / Score.max) }
+        [snapshot.nodes[indexes[row]].name] + columns.map { String($0[row] * 100 / ScoreScale.max) }
       }
   }
 
@@ -128,7 +128,9 @@ struct SchedulingDryRun {
   }
 
   func predictPreemption(in view: ClusterView) -> PreemptionPrediction {
-    guard profile.preempts, snapshot.hasPod(below: signature.priority) else { return .none }
+    guard profile.preempts, snapshot.hasPodWithPriority(below: signature.priority) else {
+      return .none
+    }
     guard signature.mayPreempt else { return .blocked(.notEligible) }
     var budgets = DisruptionBudgetTracker(view)
     let preemption = Preemption(for: signature, filters)

@@ -45,7 +45,7 @@ struct SchedulingSuggestions {
       // The user can change only the containers' requests, not the overhead.
       let overhead = ResourceAmounts(CoreV1.Pod(dryRun.pod).spec.overhead).amount(ofAny: resource)
       let free = node.freeAmount(resource) - overhead
-      let share = Score.proportionalScore(
+      let share = ScoreScale.proportionalScore(
         free, of: dryRun.signature.requirements.requests.amount(ofAny: resource))
       if free > 0, share > best?.share ?? -1 { best = (resource, free, share) }
     }

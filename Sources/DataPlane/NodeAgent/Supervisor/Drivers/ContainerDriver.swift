@@ -5,18 +5,20 @@ import NodeAgentCore
 /// creates is a child of the supervisor. Unless a call throws, its completion is called once,
 /// possibly synchronously.
 protocol ContainerDriver: AnyObject {
-  typealias Completion = (Result<LaunchedProcess, HostFailure>) -> Void
+  typealias Completion = (Result<LaunchedProcess, HostOperationError>) -> Void
 
   /// Creates the main process, paused before it executes its program.
   func createMainProcess(_ stdio: StandardIO, in pod: PodStateSnapshot, then: @escaping Completion)
-    throws(HostFailure)
+    throws(HostOperationError)
   /// Lets the main process execute, unless an earlier pod supervisor already did. `hasExecuted` is
   /// true if the process has called exec. `onFailure` reports an error that occurs after this call.
-  func unpause(runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void)
-    throws(HostFailure)
+  func unpause(
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostOperationError) -> Void)
+    throws(HostOperationError)
   func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs an additional command in the container, in its own session.
-  func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
+  func execCommand(_ command: [String], _ stdio: StandardIO, then: @escaping Completion)
+    throws(HostOperationError)
   /// The cgroup of the container's processes, which may not exist.
   var cgroup: Cgroup { get }
   /// Cancels a `createMainProcess` or `unpause`, which then creates and reports nothing more.

@@ -13,23 +13,23 @@ final class HostProcessDriver: ContainerDriver {
 
   private static let killTimeout = Duration.seconds(10)
 
-  init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostFailure) {
+  init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostOperationError) {
     self.oomScore = oomScore
     self.spec = spec
     groupName = pod.cgroupName(container: spec.name)
     cgroups = try Self.findCgroups()
   }
 
-  private static func findCgroups() throws(HostFailure) -> HostProcessCgroups {
-    try withHostFailure(to: "find the cgroup hierarchy") { () throws(Errno) in
+  private static func findCgroups() throws(HostOperationError) -> HostProcessCgroups {
+    try mapErrnoToHostFailure(to: "find the cgroup hierarchy") { () throws(Errno) in
       HostProcessCgroups(hierarchy: try CgroupHierarchy.discover())
     }
   }
 
   func createMainProcess(
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
-  ) throws(HostFailure) {
-    let launch = try withHostFailure(to: "start \(spec.arguments[0])") { () throws(Errno) in
+  ) throws(HostOperationError) {
+    let launch = try mapErrnoToHostFailure(to: "start \(spec.arguments[0])") { () throws(Errno) in
       try cgroups.createCgroup(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
       return try self.launch(spec.arguments, stdio) { specification throws(Errno) in
         let gated = try PausedChildProcess(specification)
@@ -43,9 +43,9 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   func unpause(
-    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
-  ) throws(HostFailure) {
-    try withHostFailure(to: "execute \(spec.arguments[0])") { () throws(Errno) in
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostOperationError) -> Void
+  ) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "execute \(spec.arguments[0])") { () throws(Errno) in
       if let gate = gate.take() { _ = try gate.resume() }
     }
   }
@@ -56,10 +56,10 @@ final class HostProcessDriver: ContainerDriver {
     try Process.signalGroup(process.pid, signal == .kill ? .kill : .terminate)
   }
 
-  func run(
+  func execCommand(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
-  ) throws(HostFailure) {
-    let launch = try withHostFailure(to: "start \(command[0])") { () throws(Errno) in
+  ) throws(HostOperationError) {
+    let launch = try mapErrnoToHostFailure(to: "start \(command[0])") { () throws(Errno) in
       try self.launch(command, stdio) { specification throws(Errno) in
         var specification = specification
         // Kill the process when this supervisor exits, because on a host without cgroups a later
@@ -101,10 +101,10 @@ final class HostProcessDriver: ContainerDriver {
 
   static func cleanUp(
     in directory: ContainerAttemptDirectory, process: ProcessIdentity?, boot: String
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     let cgroups = try findCgroups()
     let group = cgroups.existingCgroup(directory.pod.cgroupName(container: directory.container))
-    try withHostFailure(to: "stop the processes of container \(directory.container)") {
+    try mapErrnoToHostFailure(to: "stop the processes of container \(directory.container)") {
       () throws(Errno) in
       let killer = ContainerProcessKiller(
         process: process, boot: boot, groupFiles: group.processFiles)

@@ -21,7 +21,8 @@ final class RuncDriver: ContainerDriver {
   private weak var pending: RuncInvocation?
   private weak var gate: ReadSource?
 
-  init(_ spec: ContainerSpec, _ oci: OCIContainer, _ context: SupervisorContext) throws(HostFailure)
+  init(_ spec: ContainerSpec, _ oci: OCIContainer, _ context: SupervisorContext)
+    throws(HostOperationError)
   {
     self.spec = spec
     self.oci = oci
@@ -35,12 +36,13 @@ final class RuncDriver: ContainerDriver {
 
   func createMainProcess(
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     guard var sandbox = pod.desiredState.sandbox else {
-      throw HostFailure("cannot create the container because the pod sandbox has not been created")
+      throw HostOperationError(
+        "cannot create the container because the pod sandbox has not been created")
     }
     guard Signal(stopSignal: oci.stopSignal) != nil else {
-      throw HostFailure(
+      throw HostOperationError(
         "unknown stop signal \"\(oci.stopSignal)\": use a signal name such as SIGTERM")
     }
     // Set the umask, because runc creates mount points with the inherited one, and every user must
@@ -49,7 +51,8 @@ final class RuncDriver: ContainerDriver {
     // Tools that read a pod's status expect 64 hexadecimal digits.
     id = (0..<4).map { _ in Hex.zeroPadded(Machine.randomUInt64()) }.joined()
     isCreatedHere = true
-    let messageMounts = try withHostFailure(to: "prepare \(directory.path)") { () throws(Errno) in
+    let messageMounts = try mapErrnoToHostFailure(to: "prepare \(directory.path)") {
+      () throws(Errno) in
       try Files.makeDirectories(directory.runcRoot)
       try directory.writeRuntimeInfo(id: id, program: oci.runtime)
       return try TerminationMessage(oci, in: directory).makeMounts()
@@ -70,7 +73,7 @@ final class RuncDriver: ContainerDriver {
       mounts: volumes.prepareBindMounts(oci.mounts, container: spec.name, users: sandbox.users)
         + messageMounts, processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
     let program = try runtimeProgramPath()
-    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "run \(program)") { () throws(Errno) in
       let call = try RuncInvocation(program, context, of: directory)
       try call.start(["create", "--bundle", bundle.path], id: id, root: directory.runcRoot, stdio) {
         [self] outcome in
@@ -85,27 +88,27 @@ final class RuncDriver: ContainerDriver {
   }
 
   /// The path of the runtime that created the container.
-  private func runtimeProgramPath() throws(HostFailure) -> String {
+  private func runtimeProgramPath() throws(HostOperationError) -> String {
     try OCIRuntime.findExecutablePath(of: directory.runtime?.program ?? RuntimeHandlers.runc)
   }
 
   /// The process whose PID namespace the container joins, if it joins one.
   private func pidNamespaceOwner(
     in sandbox: Sandbox, _ observedState: ObservedPodState
-  ) throws(HostFailure) -> Int32? {
+  ) throws(HostOperationError) -> Int32? {
     switch sandbox.processes {
     case .host: return nil
     case .shared:
       var pause = PauseProcessSpecification()
       (pause.network, pause.ipc, pause.uts) = (sandbox.network, sandbox.ipc, sandbox.uts)
       pause.users = sandbox.users?.path
-      return try withHostFailure(to: "create the pod's PID namespace") { () throws(Errno) in
+      return try mapErrnoToHostFailure(to: "create the pod's PID namespace") { () throws(Errno) in
         try context.directory.pause.ensureRunning(pause, boot: context.boot)
       }
     case .separate:
       if oci.target.isEmpty { return nil }
       guard let target = observedState[oci.target]?.running else {
-        throw HostFailure("the target container \"\(oci.target)\" is not running")
+        throw HostOperationError("the target container \"\(oci.target)\" is not running")
       }
       return target.process.pid
     }
@@ -120,13 +123,13 @@ final class RuncDriver: ContainerDriver {
   }
 
   func unpause(
-    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
-  ) throws(HostFailure) {
+    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostOperationError) -> Void
+  ) throws(HostOperationError) {
     id = runtimeID
     if isWaitingInRunc { return try startByReadingExecFIFO() }
     guard isCreatedHere || !hasExecuted else { return }
     let program = try runtimeProgramPath()
-    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "run \(program)") { () throws(Errno) in
       let call = try RuncInvocation(program, context)
       try call.run(["start", id], root: directory.runcRoot) { failure in
         if let failure { onFailure(failure) }
@@ -137,9 +140,9 @@ final class RuncDriver: ContainerDriver {
 
   /// Does what `runc start` does: a created container waits until it can write one byte into a
   /// FIFO, and runc considers it running once that FIFO is removed.
-  private func startByReadingExecFIFO() throws(HostFailure) {
+  private func startByReadingExecFIFO() throws(HostOperationError) {
     let fifo = fifo
-    gate = try withHostFailure(to: "start the container") { () throws(Errno) in
+    gate = try mapErrnoToHostFailure(to: "start the container") { () throws(Errno) in
       try ReadSource(Files.open(fifo, [.read, .nonblocking]), loop: context.loop) { [self] _ in
         gate?.cancel()
         context.tryOrLog("remove \(fifo)") { try Files.remove(fifo) }
@@ -154,9 +157,9 @@ final class RuncDriver: ContainerDriver {
 
   // MARK: - Exec
 
-  func run(
+  func execCommand(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
-  ) throws(HostFailure) {
+  ) throws(HostOperationError) {
     var process =
       try bundle.execProcessJSON(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
     if case .terminal(let columns, let rows) = stdio {
@@ -165,7 +168,7 @@ final class RuncDriver: ContainerDriver {
       ]
     }
     let program = try runtimeProgramPath()
-    try withHostFailure(to: "run \(program)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "run \(program)") { () throws(Errno) in
       let call = try RuncInvocation(program, context)
       let arguments = [
         "exec", "--detach", "--process", try call.writeProcessFile(of: .object(process)),
@@ -184,7 +187,7 @@ final class RuncDriver: ContainerDriver {
   }
 
   /// `runc delete` is not enough, because it leaks the cgroups of a `create` that was killed.
-  static func cleanUp(in directory: ContainerAttemptDirectory) throws(HostFailure) {
+  static func cleanUp(in directory: ContainerAttemptDirectory) throws(HostOperationError) {
     try ContainerCgroups(directory.pod).remove(container: directory.container)
     try ContainerBundle(directory.pod, container: directory.container).remove()
   }

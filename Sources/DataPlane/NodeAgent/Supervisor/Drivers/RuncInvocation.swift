@@ -73,7 +73,7 @@ final class RuncInvocation {
   /// Runs any subcommand. `completion` receives nil if it succeeds.
   func run(
     _ command: [String], root: String, descriptors: [Int32?] = [nil, nil, nil],
-    then completion: @escaping (HostFailure?) -> Void
+    then completion: @escaping (HostOperationError?) -> Void
   ) throws(Errno) {
     var specification = ProcessSpecification(program, ["--root", root])
     specification.path = try context.runc.executablePath(of: program)
@@ -86,7 +86,8 @@ final class RuncInvocation {
     let runc = try Process.spawn(specification)
     let timer = context.loop.schedule(after: .seconds(Self.timeoutSeconds)) { [self] in
       context.tryOrLog("stop \(program)") { try cancel() }
-      completion(HostFailure("\(program) \(command[0]) timed out after \(Self.timeoutSeconds)s"))
+      completion(
+        HostOperationError("\(program) \(command[0]) timed out after \(Self.timeoutSeconds)s"))
     }
     running = (runc, timer)
     context.children.watch(runc.pid) { [self] exit in
@@ -94,7 +95,7 @@ final class RuncInvocation {
       context.loop.cancel(timer)
       if exit == .exited(code: 0) { return completion(nil) }
       let cause = readLastLoggedError() ?? "\(program) exited with code \(exit.shellCode)"
-      completion(HostFailure("OCI runtime \(command[0]) failed: \(cause)"))
+      completion(HostOperationError("OCI runtime \(command[0]) failed: \(cause)"))
     }
   }
 
@@ -108,7 +109,7 @@ final class RuncInvocation {
   }
 
   private func readLaunchedProcess(by subcommand: String, id: String)
-    -> Result<LaunchedProcess, HostFailure>
+    -> Result<LaunchedProcess, HostOperationError>
   {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
@@ -121,7 +122,7 @@ final class RuncInvocation {
       return .success(launch)
     } catch {
       return .failure(
-        HostFailure(
+        HostOperationError(
           "cannot monitor the container process after '\(program) \(subcommand)': \(error)"))
     }
   }

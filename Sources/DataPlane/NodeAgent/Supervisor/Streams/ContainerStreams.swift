@@ -19,7 +19,7 @@ final class ContainerStreams: StreamTarget {
   let log: ContainerLogWriter
   private var isLogFailing = false
   private var outputs: [ContainerOutput] = []
-  private var sessions: [ClientSession] = []
+  private var sessions: [ExecAttachSession] = []
 
   /// A client that lags by more than this is disconnected, because the log must not wait for it.
   private static let lagMebibytesMax = 8
@@ -65,7 +65,7 @@ final class ContainerStreams: StreamTarget {
   func reconnect() throws(Errno) {
     if !console.isTerminal { try startReadingFIFOs() }
     context.tryOrLog("reconnect to the stdin of container \(directory.container)") {
-      if let descriptor = try directory.stdinHolder.heldDescriptor(boot: context.boot) {
+      if let descriptor = try directory.stdinHolder.copyInheritedDescriptor(boot: context.boot) {
         try useAsStdin(descriptor)
       }
     }
@@ -116,7 +116,7 @@ final class ContainerStreams: StreamTarget {
       session.send(bytes, from: stream)
       guard session.unsentCount > Self.lagMebibytesMax << 20 else { continue }
       let cause = "the client fell \(Self.lagMebibytesMax) MiB behind the container's output"
-      session.finish(.failed("\(cause): use kubectl logs -f instead"))
+      session.sendFinalFrame(.failed("\(cause): use kubectl logs -f instead"))
     }
   }
 
@@ -125,14 +125,14 @@ final class ContainerStreams: StreamTarget {
     for output in outputs { output.drain() }
     outputs = []
     input?.close()
-    for session in sessions { session.finish(.exited(code: code)) }
+    for session in sessions { session.sendFinalFrame(.exited(code: code)) }
   }
 
   // MARK: - The clients' side
 
   var awaitsClient: Bool { isForClient && sessions.isEmpty }
 
-  func attach(_ session: ClientSession) {
+  func attach(_ session: ExecAttachSession) {
     sessions.append(session)
   }
 
@@ -140,11 +140,11 @@ final class ContainerStreams: StreamTarget {
 
   /// As in containerd, a client that closes its input is detached, unless that also closes the
   /// container's stdin.
-  func inputEnded(of session: ClientSession) {
-    if closesInputOnce { endInput() } else { session.finish(.exited(code: 0)) }
+  func inputEnded(of session: ExecAttachSession) {
+    if closesInputOnce { endInput() } else { session.sendFinalFrame(.exited(code: 0)) }
   }
 
-  func congestionChanged(of session: ClientSession) {
+  func congestionChanged(of session: ExecAttachSession) {
     guard isForClient else { return }
     context.tryOrLog("read the output of container \(directory.container)") {
       for output in outputs {
@@ -153,7 +153,7 @@ final class ContainerStreams: StreamTarget {
     }
   }
 
-  func sessionEnded(_ session: ClientSession) {
+  func sessionEnded(_ session: ExecAttachSession) {
     sessions.removeAll { $0 === session }
     congestionChanged(of: session)
     if closesInputOnce, session.request?.hasInput == true { endInput() }

@@ -10,22 +10,22 @@ final class ExecProcess: StreamTarget {
   let acceptsInput = true
   private let context: SupervisorContext
   /// Nil after the client has disconnected.
-  private var session: ClientSession?
+  private var session: ExecAttachSession?
   /// Nil before the process is created and after it exits.
   private var pid: Int32?
   private var outputs: [ContainerOutput] = []
 
-  init(for session: ClientSession, _ context: SupervisorContext) {
+  init(for session: ExecAttachSession, _ context: SupervisorContext) {
     self.session = session
     self.context = context
   }
 
-  func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostFailure) {
+  func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostOperationError) {
     let size = session?.initialSize ?? (0, 0)
     // The indexes are the standard descriptor numbers. The supervisor keeps each pipe's other end.
     let requested =
       request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
-    let pipes = try withHostFailure(to: "create the command's standard streams") {
+    let pipes = try mapErrnoToHostFailure(to: "create the command's standard streams") {
       () throws(Errno) in
       try requested.map { isRequested throws(Errno) in
         isRequested ? try SharedDescriptor.makePipe() : nil
@@ -35,14 +35,14 @@ final class ExecProcess: StreamTarget {
     let supervisorEnds = pipes.enumerated().map { $0 == 0 ? $1?.writer : $1?.reader }
     let stdio: StandardIO =
       request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(childEnds)
-    try driver.run(request.command, stdio) { [self] outcome in
+    try driver.execCommand(request.command, stdio) { [self] outcome in
       switch outcome {
       case .success(let launch):
         processStarted(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? supervisorEnds)
-        if ContainerControl.ExecOptions(request.command).isDetached {
-          session?.finish(.exited(code: 0))
+        if DockerCompatibility.ExecOptions(request.command).isDetached {
+          session?.sendFinalFrame(.exited(code: 0))
         }
-      case .failure(let failure): session?.finish(.failed(failure.message))
+      case .failure(let failure): session?.sendFinalFrame(.failed(failure.message))
       }
     }
   }
@@ -58,14 +58,14 @@ final class ExecProcess: StreamTarget {
           })
       }
     } catch {
-      session?.finish(.failed("cannot read the command's output: \(error)"))
+      session?.sendFinalFrame(.failed("cannot read the command's output: \(error)"))
     }
     self.pid = pid
     context.children.watch(pid) { [self] exit in
       self.pid = nil
       // Do not wait for EOF, because background processes may keep the streams open forever.
       for output in outputs { output.drainAndDiscardRest() }
-      session?.finish(.exited(code: exit.shellCode))
+      session?.sendFinalFrame(.exited(code: exit.shellCode))
     }
     if let session { session.startStreaming() } else { hangUp() }
   }
@@ -75,21 +75,21 @@ final class ExecProcess: StreamTarget {
     context.tryOrLog("kill a command") { try Process.signalGroup(pid, .kill) }
   }
 
-  func inputEnded(of session: ClientSession) {
+  func inputEnded(of session: ExecAttachSession) {
     input?.sendEOF()
   }
 
-  func congestionChanged(of session: ClientSession) {
+  func congestionChanged(of session: ExecAttachSession) {
     do throws(Errno) {
       for output in outputs {
         if session.isCongested { output.pause() } else { try output.resume() }
       }
     } catch {
-      session.finish(.failed("cannot read the command's output: \(error)"))
+      session.sendFinalFrame(.failed("cannot read the command's output: \(error)"))
     }
   }
 
-  func sessionEnded(_ session: ClientSession) {
+  func sessionEnded(_ session: ExecAttachSession) {
     self.session = nil
     hangUp()
   }

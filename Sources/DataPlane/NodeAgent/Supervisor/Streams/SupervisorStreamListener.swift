@@ -35,7 +35,7 @@ final class SupervisorStreamListener: EventSource {
     defer { onNotify() }
     do throws(Errno) {
       guard let accepted = try socket.acceptUnixConnection() else { return }
-      _ = try ClientSession(accepted, port: self)
+      _ = try ExecAttachSession(accepted, port: self)
       sessionCount += 1
     } catch {
       // Without a pause, the loop would spin on a connection that it cannot accept.
@@ -46,19 +46,19 @@ final class SupervisorStreamListener: EventSource {
     }
   }
 
-  func serve(_ request: StreamRequest, _ session: ClientSession) {
-    do throws(HostFailure) {
+  func serveExecOrAttach(_ request: StreamRequest, _ session: ExecAttachSession) {
+    do throws(HostOperationError) {
       guard sessionCount <= Self.sessionsMax else {
-        throw HostFailure(
+        throw HostOperationError(
           "the pod has reached the limit of \(Self.sessionsMax) exec and attach sessions: "
             + "close a session first")
       }
       guard let attempt = attempt(request.container) else {
-        throw HostFailure("container \"\(request.container)\" is not running")
+        throw HostOperationError("container \"\(request.container)\" is not running")
       }
-      try attempt.serve(request, session)
+      try attempt.serveExecOrAttach(request, session)
     } catch {
-      session.finish(.failed(error.message))
+      session.sendFinalFrame(.failed(error.message))
     }
   }
 

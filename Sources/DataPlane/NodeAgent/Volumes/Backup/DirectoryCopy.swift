@@ -24,40 +24,40 @@ struct DirectoryCopy: VolumeCopy {
     (self.source, self.target, self.work) = (source, target, work)
   }
 
-  func copyWhileRunning() throws(HostFailure) {
+  func copyWhileRunning() throws(HostOperationError) {
     // Skip recently changed files, because a second change within the clock's resolution would not
     // update the timestamp. Errors are ignored, because `find` can fail in a tree that is changing.
     let tests = ["-not", "-newerct", "2 seconds ago"]
     guard let files = try? findLargeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
     else { return }
     // Sync first: a write to a memory-mapped page updates the timestamp only if the page is clean.
-    try withHostFailure(to: "sync \(source)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "sync \(source)") { () throws(Errno) in
       try Files.syncFileSystem(of: source)
     }
     for file in files where !Files.exists("\(work)/\(file.version)") {
       // A file that was removed or cannot be read is left for `copyWhileFrozen`.
-      try? copyInAdvance(file)
+      try? copyBeforeFreeze(file)
     }
   }
 
-  func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
+  func copyWhileFrozen(deadline: Instant) throws(HostOperationError) {
     for file in try findLargeFiles(timeout: deadline - Machine.now())
     where Files.exists("\(work)/\(file.version)") {
-      try withHostFailure(to: "create \(target)") { () throws(Errno) in
+      try mapErrnoToHostFailure(to: "create \(target)") { () throws(Errno) in
         try Files.makeDirectories(Files.directory(of: "\(target)/\(file.path)"))
         try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
       }
     }
     try HostFiles.removeTree(work)
-    try VolumeProgram("cp").run(
+    try VolumeHostProgram("cp").run(
       Self.flags + ["--update", "--one-file-system", "--no-target-directory", source, target],
       timeout: deadline - Machine.now())
   }
 
-  func finish() {}
+  func makeReadable() {}
 
   /// A running pod can replace any part of the path by a link, so cp gets the opened file.
-  private func copyInAdvance(_ file: LargeFile) throws {
+  private func copyBeforeFreeze(_ file: LargeFile) throws {
     let opened = try Files.resolvePath(
       file.path, in: Files.open(source, [.read, .directory]), .beneath)
     defer { extendLifetime(opened) }
@@ -66,17 +66,18 @@ struct DirectoryCopy: VolumeCopy {
     try Files.requireSpace(status.allocatedBytes, for: work)
     let (path, partial) = ("/proc/\(Machine.processID)/fd/\(opened.rawValue)", work + "/partial")
     try Files.removeTree(partial)
-    try VolumeProgram("cp").run(
+    try VolumeHostProgram("cp").run(
       Self.flags + ["--dereference", path, partial], timeout: Self.timeout)
     try Files.rename(partial, to: "\(work)/\(file.version)")
   }
 
   /// Returns the large files that have only one hard link, and a name that is valid UTF-8.
-  private func findLargeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
+  private func findLargeFiles(timeout: Duration, matching tests: [String] = [])
+    throws(HostOperationError)
     -> [LargeFile]
   {
     let list = work + "/list"
-    try VolumeProgram("find").run(
+    try VolumeHostProgram("find").run(
       [source, "-ignore_readdir_race", "-xdev", "-type", "f", "-links", "1", "-size", "+1M"] + tests
         + ["-fprintf", list, #"%i_%C@_%s %P\0"#], timeout: timeout)
     let lines = try HostFiles.read(list)

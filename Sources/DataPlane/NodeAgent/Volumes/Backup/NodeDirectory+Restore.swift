@@ -31,13 +31,13 @@ extension NodeDirectory {
     }
     let stream = try snapshot.create(of: name)
     while case let part = try snapshot.readNextChunk(stream), !part.isEmpty { try write(part) }
-    try snapshot.finish(stream, wasRead: true)
+    try snapshot.closeArchiveStream(stream, wasRead: true)
     return stream.volumes
   }
 
   /// Returns nil if the node has no data for the volume.
-  public func existingVolume(_ name: String) throws(HostFailure) -> RestoredVolume? {
-    try listLocalVolumes().first { $0.name == name }.map { volume throws(HostFailure) in
+  public func existingVolume(_ name: String) throws(HostOperationError) -> RestoredVolume? {
+    try listLocalVolumes().first { $0.name == name }.map { volume throws(HostOperationError) in
       RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedSizeReason())
     }
   }
@@ -48,22 +48,24 @@ extension NodeDirectory {
   public func restoreVolume(
     _ name: String, bytes: Int64, unlimitedReason: String?, from archive: String,
     source: String? = nil, replaces: Bool = false
-  ) throws(HostFailure) -> RestoredVolume {
+  ) throws(HostOperationError) -> RestoredVolume {
     let (volume, tar) = (LocalVolume(name, of: self), try TarProgram.findExecutable())
-    func createVolume(unlimitedReason: String?) throws(HostFailure) {
+    func createVolume(unlimitedReason: String?) throws(HostOperationError) {
       try volume.create(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
-        root throws(HostFailure) in
+        root throws(HostOperationError) in
         let run = try SubprocessResult(
           TarProgram.extractArchiveCommand(tar, volume: source ?? name, from: archive, to: root),
           input: Bytes(), timeout: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
-        guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.errorSummary) }
-        try withHostFailure(to: "sync \(root)") { () throws(Errno) in
+        guard run.hasSucceeded, run.errors.isEmpty else {
+          throw HostOperationError(run.errorSummary)
+        }
+        try mapErrnoToHostFailure(to: "sync \(root)") { () throws(Errno) in
           try Files.syncFileSystem(of: root)
         }
       }
     }
-    do throws(HostFailure) { try createVolume(unlimitedReason: unlimitedReason) } catch {
+    do throws(HostOperationError) { try createVolume(unlimitedReason: unlimitedReason) } catch {
       // The files of a full volume may need a few more blocks in a new file system.
       let isFull = ["No space left", "Wrote only"].contains { error.message.contains(bytes: $0) }
       guard unlimitedReason == nil, isFull else { throw error }

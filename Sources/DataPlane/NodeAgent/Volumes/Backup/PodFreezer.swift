@@ -20,14 +20,15 @@ struct PodFreezer: Hashable {
     + #"while [ $# -gt 0 ]; do echo "$2" > "$1"; shift 2; done"#
 
   /// Returns nil if the pod has no cgroup, and therefore no process.
-  init?(_ pod: PodDirectory) throws(HostFailure) {
+  init?(_ pod: PodDirectory) throws(HostOperationError) {
     let directories = try ContainerCgroups(pod).pod.directories.filter(Files.exists)
     if directories.isEmpty { return nil }
     let version1 = directories.first { Files.exists($0 + "/freezer.state") }
     guard
       let directory = version1 ?? directories.first(where: { Files.exists($0 + "/cgroup.freeze") })
     else {
-      throw HostFailure("cannot freeze the pod with UID \(pod.uid): the node has no cgroup freezer")
+      throw HostOperationError(
+        "cannot freeze the pod with UID \(pod.uid): the node has no cgroup freezer")
     }
     (uid, self.directory, isVersion1) = (pod.uid, directory, version1 != nil)
   }
@@ -50,33 +51,33 @@ struct PodFreezer: Hashable {
   }
 
   static func withFrozenPods(
-    _ pods: Set<PodFreezer>, _ body: () throws(HostFailure) -> Void
-  ) throws(HostFailure) {
+    _ pods: Set<PodFreezer>, _ body: () throws(HostOperationError) -> Void
+  ) throws(HostOperationError) {
     if pods.isEmpty { return try body() }
-    let (script, input) = try withHostFailure(to: "start the process that thaws the pods") {
+    let (script, input) = try mapErrnoToHostFailure(to: "start the process that thaws the pods") {
       () throws(Errno) in try startThawScript(for: pods)
     }
     thawTimes.withLock { times in
       times = times.filter { $0.value + .seconds(3600) >= Machine.now() }
       for pod in pods { times[pod.uid] = Instant(nanoseconds: .max) }
     }
-    let result = Result { () throws(HostFailure) in
-      try withHostFailure(to: "freeze the pods that use the volume") { () throws(Errno) in
+    let result = Result { () throws(HostOperationError) in
+      try mapErrnoToHostFailure(to: "freeze the pods that use the volume") { () throws(Errno) in
         try freeze(pods)
       }
       try body()
     }
-    let thawing = pods.map { pod in Result { () throws(HostFailure) in try pod.thaw() } }
+    let thawing = pods.map { pod in Result { () throws(HostOperationError) in try pod.thaw() } }
     thawTimes.withLock { for pod in pods { $0[pod.uid] = Machine.now() } }
-    try withHostFailure(to: "stop the process that thaws the pods") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "stop the process that thaws the pods") { () throws(Errno) in
       try FileDescriptor(owning: input).close()
       _ = try script.wait()
     }
     for outcome in thawing + [result] { try outcome.get() }
   }
 
-  func thaw() throws(HostFailure) {
-    try withHostFailure(to: "thaw the pod with UID \(uid)") { () throws(Errno) in
+  func thaw() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "thaw the pod with UID \(uid)") { () throws(Errno) in
       try writeFreezerState(thawedValue)
     }
   }

@@ -6,9 +6,9 @@ import NodeAgentCore
 enum TarProgram {
   private static let commonFlags = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
 
-  static func findExecutable() throws(HostFailure) -> String {
+  static func findExecutable() throws(HostOperationError) -> String {
     guard let path = Process.findExecutable("tar", path: SubprocessResult.searchPath) else {
-      throw HostFailure("tar is not installed on the node: install the tar package")
+      throw HostOperationError("tar is not installed on the node: install the tar package")
     }
     return path
   }

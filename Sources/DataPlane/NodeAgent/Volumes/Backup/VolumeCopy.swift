@@ -6,11 +6,11 @@ import NodeAgentCore
 /// Every call blocks.
 protocol VolumeCopy {
   /// Copies as much as possible while the pods are writing.
-  func copyWhileRunning() throws(HostFailure)
+  func copyWhileRunning() throws(HostOperationError)
   /// Copies the rest. No process may write to the volume.
-  func copyWhileFrozen(deadline: Instant) throws(HostFailure)
+  func copyWhileFrozen(deadline: Instant) throws(HostOperationError)
   /// Makes the files of the copy readable.
-  func finish() throws(HostFailure)
+  func makeReadable() throws(HostOperationError)
 }
 
 extension FileSystemSpace {

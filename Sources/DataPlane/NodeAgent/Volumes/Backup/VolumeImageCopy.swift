@@ -42,8 +42,8 @@ final class VolumeImageCopy: VolumeCopy {
     self.target = target
   }
 
-  func copyWhileRunning() throws(HostFailure) {
-    try withHostFailure(to: "copy \(original.file)") { () throws(Errno) in
+  func copyWhileRunning() throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "copy \(original.file)") { () throws(Errno) in
       var previous = UInt64.max
       for _ in 0..<Self.passesMax {
         try Files.syncFileSystem(of: root.procPath)
@@ -56,26 +56,26 @@ final class VolumeImageCopy: VolumeCopy {
     }
   }
 
-  func copyWhileFrozen(deadline: Instant) throws(HostFailure) {
-    try withHostFailure(to: "copy \(original.file)") { () throws(Errno) in
+  func copyWhileFrozen(deadline: Instant) throws(HostOperationError) {
+    try mapErrnoToHostFailure(to: "copy \(original.file)") { () throws(Errno) in
       try Files.syncFileSystem(of: root.procPath)
       // The file system itself can still write, for example to clear its journal.
       while try copyChangedBlocks(deadline: deadline) > 0 {}
     }
     guard (try? source.status().size) == sizeBytes else {
-      throw HostFailure("the volume was expanded during the copy")
+      throw HostOperationError("the volume was expanded during the copy")
     }
   }
 
-  func finish() throws(HostFailure) {
+  func makeReadable() throws(HostOperationError) {
     trace = nil
     try copy.mount()
     let length = copy.mountPoint.utf8.count + Self.pathBytesMax
-    let tooLong = try VolumeProgram("find").run(
+    let tooLong = try VolumeHostProgram("find").run(
       [copy.mountPoint, "-path", String(repeating: "?", count: length) + "*", "-print", "-quit"],
       timeout: .seconds(3600))
     guard tooLong.isEmpty else {
-      throw HostFailure("a path in the volume is longer than \(Self.pathBytesMax) bytes")
+      throw HostOperationError("a path in the volume is longer than \(Self.pathBytesMax) bytes")
     }
   }
 

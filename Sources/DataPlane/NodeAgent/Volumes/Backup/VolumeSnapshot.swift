@@ -39,15 +39,15 @@ struct VolumeSnapshot: Sendable {
   }
 
   /// Copies the volume, and the volumes that share a pod with it.
-  func create(of name: String) throws(HostFailure) -> ArchiveStream {
+  func create(of name: String) throws(HostOperationError) -> ArchiveStream {
     guard try node.listLocalVolumes().contains(where: { $0.name == name }) else {
-      throw HostFailure("the volume's data is missing from \(node.volumesPath)")
+      throw HostOperationError("the volume's data is missing from \(node.volumesPath)")
     }
     let tar = try TarProgram.findExecutable()
     for _ in 0..<3 {
       try removeCopies()
       let volumes = try volumeGroup(of: name).volumes.sorted().map { LocalVolume($0, of: node) }
-      for volume in volumes { try volume.withMounted { () throws(HostFailure) in } }
+      for volume in volumes { try volume.withMounted { () throws(HostOperationError) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
       // Copy all volumes but the last twice, because they change while the later ones are copied.
@@ -55,7 +55,7 @@ struct VolumeSnapshot: Sendable {
       let group = try volumeGroup(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }
       var isConsistent = false
-      try PodFreezer.withFrozenPods(group.pods) { () throws(HostFailure) in
+      try PodFreezer.withFrozenPods(group.pods) { () throws(HostOperationError) in
         let deadline = Machine.now() + PodFreezer.durationMax
         for copy in copies { try copy.copyWhileFrozen(deadline: deadline) }
         isConsistent = try self.volumeGroup(of: name).pods.allSatisfy {
@@ -63,37 +63,38 @@ struct VolumeSnapshot: Sendable {
         }
       }
       guard isConsistent else { continue }
-      for copy in copies { try copy.finish() }
+      for copy in copies { try copy.makeReadable() }
       return try startArchiveStream(volumes.map(\.name), with: tar)
     }
-    throw HostFailure("new pods started to use the volume during each of 3 attempts to copy it")
+    throw HostOperationError(
+      "new pods started to use the volume during each of 3 attempts to copy it")
   }
 
   /// Returns the next part of the archive, or nothing at its end.
-  func readNextChunk(_ stream: ArchiveStream) throws(HostFailure) -> Bytes {
-    try withHostFailure(to: "read the output of tar") { () throws(Errno) in
+  func readNextChunk(_ stream: ArchiveStream) throws(HostOperationError) -> Bytes {
+    try mapErrnoToHostFailure(to: "read the output of tar") { () throws(Errno) in
       try stream.output.read(64 << 10)
     }
   }
 
   /// Removes the copies. Throws if the archive was read to its end and is incomplete.
-  func finish(_ stream: ArchiveStream, wasRead: Bool) throws(HostFailure) {
-    let exit = try withHostFailure(to: "wait for tar") { () throws(Errno) in
+  func closeArchiveStream(_ stream: ArchiveStream, wasRead: Bool) throws(HostOperationError) {
+    let exit = try mapErrnoToHostFailure(to: "wait for tar") { () throws(Errno) in
       if !wasRead { try stream.process.signal(.kill) }
       return try stream.process.wait()
     }
     let errors = Files.readKernelFile(errorsFile).prefix(300)
     try removeCopies()
-    if wasRead, exit != .exited(code: 0) { throw HostFailure("tar failed: \(errors)") }
+    if wasRead, exit != .exited(code: 0) { throw HostOperationError("tar failed: \(errors)") }
   }
 
-  func removeCopies() throws(HostFailure) {
+  func removeCopies() throws(HostOperationError) {
     tracing.removeInstances()
     try HostFiles.unmountAndRemoveTree(path)
   }
 
   /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.
-  func cleanUpInterruptedBackup() throws(HostFailure) {
+  func cleanUpInterruptedBackup() throws(HostOperationError) {
     for pod in try node.listPodDirectories() where !localVolumeNames(of: pod).isEmpty {
       try PodFreezer(pod)?.thaw()
     }
@@ -104,7 +105,7 @@ struct VolumeSnapshot: Sendable {
     Set(VolumeDirectories(pod).hostPaths.compactMap { LocalVolume(atPath: $0, of: node)?.name })
   }
 
-  private func volumeGroup(of name: String) throws(HostFailure) -> VolumeGroup {
+  private func volumeGroup(of name: String) throws(HostOperationError) -> VolumeGroup {
     var group = VolumeGroup(volumes: [name])
     var users = try node.listPodDirectories().map { (pod: $0, volumes: localVolumeNames(of: $0)) }
     while let index = users.firstIndex(where: { !$0.volumes.isDisjoint(with: group.volumes) }) {
@@ -116,25 +117,25 @@ struct VolumeSnapshot: Sendable {
   }
 
   /// Throws if the copies would fill the disk, which would cause evictions.
-  private func checkSpace(for volumes: [LocalVolume]) throws(HostFailure) {
-    let disk = try withHostFailure(to: "create \(path)") { () throws(Errno) in
+  private func checkSpace(for volumes: [LocalVolume]) throws(HostOperationError) {
+    let disk = try mapErrnoToHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path)
       return try Files.fileSystemSpace(path)
     }
     let needed = UInt64(DiskUsage(of: volumes.map(\.data)).bytes) + disk.reservedBytes
-    let available = try withHostFailure(to: "free space for \(path)") { () throws(Errno) in
+    let available = try mapErrnoToHostFailure(to: "free space for \(path)") { () throws(Errno) in
       try DeletedVolumeStore(in: node.volumesPath).freeSpace { $0.availableBytes + $1 >= needed }
       return try Files.fileSystemSpace(path).availableBytes
     }
     guard available < needed else { return }
-    throw HostFailure(
+    throw HostOperationError(
       "not enough disk space for a temporary copy in \(path): "
         + "the node needs \((needed >> 20) + 1) MiB of free space")
   }
 
-  private func startCopy(of volume: LocalVolume) throws(HostFailure) -> any VolumeCopy {
+  private func startCopy(of volume: LocalVolume) throws(HostOperationError) -> any VolumeCopy {
     let (target, work) = ("\(path)/volumes/\(volume.name)", "\(path)/work/\(volume.name)")
-    try withHostFailure(to: "create \(target)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "create \(target)") { () throws(Errno) in
       try Files.makeDirectories(target)
       try Files.makeDirectories(work)
     }
@@ -147,10 +148,10 @@ struct VolumeSnapshot: Sendable {
     return DirectoryCopy(of: volume.data, to: target + "/data", work: work)
   }
 
-  private func startArchiveStream(_ names: [String], with tar: String) throws(HostFailure)
+  private func startArchiveStream(_ names: [String], with tar: String) throws(HostOperationError)
     -> ArchiveStream
   {
-    try withHostFailure(to: "run \(tar)") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "run \(tar)") { () throws(Errno) in
       let pipe = try Pipe()
       let errors = try Files.open(errorsFile, [.write, .create, .truncate])
       defer { extendLifetime(errors) }

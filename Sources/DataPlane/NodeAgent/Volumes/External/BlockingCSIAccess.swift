@@ -8,12 +8,12 @@ struct BlockingCSIAccess: Sendable {
   let registry: LoopBound<PluginRegistry>
   let apiServer: LoopBound<APIServerClient>
 
-  func driver(of volume: CSIVolumeID) throws(HostFailure) -> CSIDriver {
+  func driver(of volume: CSIVolumeID) throws(HostOperationError) -> CSIDriver {
     let driver: CSIDriver? = try client.waitSynchronously {
       registry.value.findCSIDriver(named: volume.driver, completion: $0)
     }
     guard let driver else {
-      throw HostFailure(
+      throw HostOperationError(
         "driver name \(volume.driver) not found in the list of registered CSI drivers; check that "
           + "its node plugin is running on this node")
     }
@@ -21,13 +21,13 @@ struct BlockingCSIAccess: Sendable {
   }
 
   /// Returns the data of a Secret. It is read for each call and never stored on the node.
-  func fetchSecretData(_ key: ObjectKey?) throws(HostFailure) -> [String: String] {
+  func fetchSecretData(_ key: ObjectKey?) throws(HostOperationError) -> [String: String] {
     guard let key else { return [:] }
     return try client.waitSynchronously { apiServer.value.fetchSecretData(key, completion: $0) }
       .get()
   }
 
-  func fetchTokens(_ requests: [PodTokenRequest]) throws(HostFailure)
+  func fetchTokens(_ requests: [PodTokenRequest]) throws(HostOperationError)
     -> [PodTokenRequest: IssuedToken]
   {
     var tokens: [PodTokenRequest: IssuedToken] = [:]

@@ -29,8 +29,8 @@ final class ExternalVolumeMounter: Sendable {
   }
 
   private func withState<Value: Sendable>(
-    of attachment: String?, _ body: (inout MountState) throws(HostFailure) -> Value
-  ) throws(HostFailure) -> Value {
+    of attachment: String?, _ body: (inout MountState) throws(HostOperationError) -> Value
+  ) throws(HostOperationError) -> Value {
     let state = states.withLock { states -> Guarded<MountState> in
       let state = attachment.flatMap { states[$0] } ?? Guarded(MountState())
       if let attachment { states[attachment] = state }
@@ -41,12 +41,12 @@ final class ExternalVolumeMounter: Sendable {
 
   // MARK: - Mounting
 
-  func mount(_ request: MountRequest) throws(HostFailure) {
+  func mount(_ request: MountRequest) throws(HostOperationError) {
     let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
     var target = HostPath(
       kubelet.translateToHostPath(request.target), request.isBlock ? .blockDevice : .directory)
     try kubelet.makeSharedMount()
-    let record = { () throws(HostFailure) in
+    let record = { () throws(HostOperationError) in
       let record = MountRecord(path: request.target, of: request.csi)
       try MountRecords(of: pod).write(record, as: request.volumes.first ?? "")
     }
@@ -59,7 +59,7 @@ final class ExternalVolumeMounter: Sendable {
     case .csi(let volume):
       // Find the driver before writing the `MountRecord`, so a pod without it can still be deleted.
       let driver = try services.driver(of: volume.id)
-      try withState(of: volume.attachment) { state throws(HostFailure) in
+      try withState(of: volume.attachment) { state throws(HostOperationError) in
         if !state.isStaged { try stage(volume, request, by: driver) }
         state.isStaged = true
         try publish(volume, request, by: driver, recording: record)
@@ -73,7 +73,7 @@ final class ExternalVolumeMounter: Sendable {
   }
 
   private func stage(_ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     guard let path = driver.stagingPath(of: volume, request), let name = volume.attachment else {
       return
@@ -87,8 +87,8 @@ final class ExternalVolumeMounter: Sendable {
 
   private func publish(
     _ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver,
-    recording record: () throws(HostFailure) -> Void
-  ) throws(HostFailure) {
+    recording record: () throws(HostOperationError) -> Void
+  ) throws(HostOperationError) {
     let call = driver.publishCall(
       volume, request, secrets: try services.fetchSecretData(volume.publishSecret),
       tokens: try services.fetchTokens(volume.tokens))
@@ -98,7 +98,7 @@ final class ExternalVolumeMounter: Sendable {
     try services.client.send(call, to: driver.socket)
   }
 
-  private func makeDirectory(_ name: String) throws(HostFailure) {
+  private func makeDirectory(_ name: String) throws(HostOperationError) {
     try HostFiles.makeDirectories(kubelet.translateToHostPath(name), mode: 0o750)
   }
 
@@ -116,18 +116,18 @@ final class ExternalVolumeMounter: Sendable {
 
   // MARK: - Unmounting
 
-  func unmountVolumes(_ pod: PodDirectory) throws(HostFailure) {
+  func unmountVolumes(_ pod: PodDirectory) throws(HostOperationError) {
     let records = MountRecords(of: pod)
-    var failure: HostFailure?
+    var failure: HostOperationError?
     for (name, record) in try records.readAll() {
-      do throws(HostFailure) {
-        try withState(of: record.attachment) { state throws(HostFailure) in
+      do throws(HostOperationError) {
+        try withState(of: record.attachment) { state throws(HostOperationError) in
           state.published[record.path] = nil
           try undoMount(record, by: CSIDriver.unpublishCall)
           try records.remove(name)
         }
       } catch {
-        failure = HostFailure(
+        failure = HostOperationError(
           "UnmountVolume.TearDown failed for volume \"\(name)\" : \(error.message)")
       }
     }
@@ -135,7 +135,7 @@ final class ExternalVolumeMounter: Sendable {
   }
 
   private func undoMount(_ record: MountRecord, by call: (String, String) -> PluginCall)
-    throws(HostFailure)
+    throws(HostOperationError)
   {
     if let volume = record.volume {
       // The volume may have been deleted after a forced detach.
@@ -150,8 +150,8 @@ final class ExternalVolumeMounter: Sendable {
 
   // MARK: - Volume operations
 
-  func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
-    do throws(HostFailure) {
+  func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOperationResult {
+    do throws(HostOperationError) {
       guard case .use(let use) = operation else { return try releaseVolume(name) }
       guard let bytes = use.expandedBytes else { return .ready(path: kubelet.path) }
       return try expandVolume(name, to: bytes)
@@ -160,8 +160,10 @@ final class ExternalVolumeMounter: Sendable {
     }
   }
 
-  private func expandVolume(_ name: String, to bytes: Int64) throws(HostFailure) -> VolumeOutcome {
-    try withState(of: name) { state throws(HostFailure) in
+  private func expandVolume(_ name: String, to bytes: Int64) throws(HostOperationError)
+    -> VolumeOperationResult
+  {
+    try withState(of: name) { state throws(HostOperationError) in
       let writable = state.published.values.filter { !$0.isReadOnly }
       guard let request = writable.first ?? state.published.values.first, let volume = request.csi
       else { return .awaitsRestart }
@@ -175,8 +177,8 @@ final class ExternalVolumeMounter: Sendable {
     }
   }
 
-  private func releaseVolume(_ name: String) throws(HostFailure) -> VolumeOutcome {
-    try withState(of: name) { state throws(HostFailure) in
+  private func releaseVolume(_ name: String) throws(HostOperationError) -> VolumeOperationResult {
+    try withState(of: name) { state throws(HostOperationError) in
       for pod in try node.listPodDirectories()
       where try MountRecords(of: pod).readAll().contains(where: { $0.record.attachment == name }) {
         return .awaitsRestart
@@ -194,14 +196,16 @@ final class ExternalVolumeMounter: Sendable {
 
   /// Detaches the mounts of a stopped node without their drivers, as a reboot would. The records
   /// stay, so that the next agent completes the cleanup.
-  static func detachAll(of node: NodeDirectory) throws(HostFailure) {
+  static func detachAll(of node: NodeDirectory) throws(HostOperationError) {
     let kubelet = KubeletDirectory(of: node)
     let podRecords = try node.listPodDirectories().map(MountRecords.init(of:))
     for records in podRecords + [MountRecords(of: node)] {
       for (_, record) in try records.readAll() {
         let path = kubelet.translateToHostPath(record.path)
         if record.volume == nil { try NFSMount(path: path).unmount() }
-        try withHostFailure(to: "unmount \(path)") { () throws(Errno) in try Mounts.detach(path) }
+        try mapErrnoToHostFailure(to: "unmount \(path)") { () throws(Errno) in
+          try Mounts.detach(path)
+        }
       }
     }
     try kubelet.undoSharedMount(for: node)

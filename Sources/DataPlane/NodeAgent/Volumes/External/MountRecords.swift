@@ -13,8 +13,8 @@ struct MountRecords: Sendable {
 
   var exists: Bool { Files.exists(directory) }
 
-  func listNames() throws(HostFailure) -> [String] {
-    try withHostFailure(to: "list \(directory)") { () throws(Errno) in
+  func listNames() throws(HostOperationError) -> [String] {
+    try mapErrnoToHostFailure(to: "list \(directory)") { () throws(Errno) in
       guard exists else { return [] }
       // Files without the `.json` suffix are temporary files from an interrupted write.
       return try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) }?
@@ -22,25 +22,25 @@ struct MountRecords: Sendable {
     }
   }
 
-  func readAll() throws(HostFailure) -> [(name: String, record: MountRecord)] {
-    try listNames().map { name throws(HostFailure) in try read(name).map { (name, $0) } }
+  func readAll() throws(HostOperationError) -> [(name: String, record: MountRecord)] {
+    try listNames().map { name throws(HostOperationError) in try read(name).map { (name, $0) } }
       .compactMap(\.self)
   }
 
-  func read(_ name: String) throws(HostFailure) -> MountRecord? {
+  func read(_ name: String) throws(HostOperationError) -> MountRecord? {
     try readStateFile(filePath(name), MountRecord.init(decoding:))
   }
 
-  func write(_ record: MountRecord, as name: String) throws(HostFailure) {
+  func write(_ record: MountRecord, as name: String) throws(HostOperationError) {
     guard try read(name) != record else { return }
-    try withHostFailure(to: "write \(filePath(name))") { () throws(Errno) in
+    try mapErrnoToHostFailure(to: "write \(filePath(name))") { () throws(Errno) in
       try Files.makeDirectories(directory)
       try Files.syncDirectory(Files.directory(of: directory))
       try Files.replace(filePath(name), with: record.encoded)
     }
   }
 
-  func remove(_ name: String) throws(HostFailure) {
+  func remove(_ name: String) throws(HostOperationError) {
     try HostFiles.removeTree(filePath(name))
   }
 

@@ -98,7 +98,7 @@ public struct CSIVolume: Hashable, Sendable {
   private static let prefix = "csi.storage.k8s.io/"
 
   /// Returns the entry with the pod's tokens, for the volume context or the secrets.
-  func tokenEntry(for tokens: [PodTokenRequest: IssuedToken]) -> [String: String] {
+  func serviceAccountTokensEntry(for tokens: [PodTokenRequest: IssuedToken]) -> [String: String] {
     var byAudience = JSONObject()
     for request in self.tokens {
       byAudience[request.audience] = tokens[request].map {

@@ -70,7 +70,9 @@ public struct MountRequest: Hashable, Sendable {
   }
 
   /// Returns the request with the parameters of its attachment; nil until the volume is attached.
-  func resolved(by attachments: [String: DesiredVolumeState.MountParameters]) -> MountRequest? {
+  func withAttachmentParameters(by attachments: [String: DesiredVolumeState.MountParameters])
+    -> MountRequest?
+  {
     guard var volume = csi, let attachment = volume.attachment else { return self }
     guard let use = attachments[attachment] else { return nil }
     var request = self

@@ -8,7 +8,7 @@ import NodeNetworkCore
 final class IPVSBackend: ProxyBackend {
   private let network: NodeNetworkSettings
   private let scheduler: IPVSScheduler
-  private let firewall: ServiceFirewall
+  private let firewall: NFTablesBackend
   private var plan: IPVSPlan
   private var ipvs: IPVSSocket
   private var routing: NetlinkSocket
@@ -17,7 +17,7 @@ final class IPVSBackend: ProxyBackend {
   static var isAvailable: Bool {
     do {
       _ = try IPVSSocket()
-      return Files.exists(IPVSSetting.tracking.path)
+      return Files.exists(IPVSSysctl.tracking.path)
     } catch {
       return false
     }
@@ -31,16 +31,16 @@ final class IPVSBackend: ProxyBackend {
     }
     self.network = network
     self.scheduler = scheduler
-    firewall = try ServiceFirewall(network, mode: .ipvs)
+    firewall = try NFTablesBackend(network, mode: .ipvs)
     plan = IPVSPlan(network, scheduler: scheduler)
-    ipvs = try withProxyFailure(to: "access IPVS") { try IPVSSocket() }
-    routing = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    ipvs = try mapErrorToProxyFailure(to: "access IPVS") { try IPVSSocket() }
+    routing = try mapErrorToProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
   }
 
   /// Removes everything that this backend creates, except the sysctls, which other programs may
   /// need.
   static func removeKernelState(_ family: IPFamily) throws(ProxyFailure) {
-    try withProxyFailure(to: "remove the Services from IPVS") {
+    try mapErrorToProxyFailure(to: "remove the Services from IPVS") {
       var routing = try NetlinkSocket(.route)
       let ports = try ExternalIPRouting(removingFrom: routing.rules(family), routing.routes(family))
       try routing.sendBatch(ports.deletions)
@@ -50,36 +50,36 @@ final class IPVSBackend: ProxyBackend {
       let services = try ipvs.listServices(family)
       try ipvs.perform(IPVSPlan.removalCommands(from: services))
     }
-    try ServiceFirewall.removeTable(family, mode: .ipvs)
+    try NFTablesBackend.removeTable(family, mode: .ipvs)
   }
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
     let differences = try syncSysctls() + firewall.synchronize(with: table, now: now)
-    let ports = try withProxyFailure(to: "read the host's routing rules") {
+    let ports = try mapErrorToProxyFailure(to: "read the host's routing rules") {
       try ExternalIPRouting(
         from: routing.rules(network.family), routing.routes(network.family), to: table,
         network: network)
     }
-    let addresses = try withProxyFailure(to: "read the host's addresses") {
+    let addresses = try mapErrorToProxyFailure(to: "read the host's addresses") {
       try routing.addresses(network.family)
     }
     plan.excludeBroadcasts(of: addresses.map(\.network))
-    let commands = try withProxyFailure(to: "read the IPVS table") {
+    let commands = try mapErrorToProxyFailure(to: "read the IPVS table") {
       try plan.synchronize(
         ipvs.listServices(network.family), ipvs.allDestinations(), with: table, now: now)
     }
-    try write(commands, ports)
+    try writeToKernel(commands, ports)
     return differences + commands.count + ports.deletions.count + ports.additions.count
   }
 
   func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
     try firewall.apply(changes, now: now)
-    try write(plan.apply(changes, now: now), ExternalIPRouting(changes))
+    try writeToKernel(plan.apply(changes, now: now), ExternalIPRouting(changes))
     guard let nextDue, nextDue <= now else { return }
-    try withProxyFailure(to: "delete drained endpoints from IPVS") {
+    try mapErrorToProxyFailure(to: "delete drained endpoints from IPVS") {
       let destinations = try ipvs.destinations(of: plan.drainingServices)
-      try ipvs.perform(plan.finishDrains(destinations, now: now))
+      try ipvs.perform(plan.removeDrainedDestinations(destinations, now: now))
     }
   }
 
@@ -90,8 +90,8 @@ final class IPVSBackend: ProxyBackend {
 
   /// Corrects the IPVS sysctls, and returns the number of changed settings.
   private func syncSysctls() throws(ProxyFailure) -> Int {
-    try withProxyFailure(to: "change the settings under net.ipv4.vs") {
-      let all = IPVSSetting.requiredSettings(
+    try mapErrorToProxyFailure(to: "change the settings under net.ipv4.vs") {
+      let all = IPVSSysctl.requiredSettings(
         forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
       let outdated = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
       for setting in outdated {
@@ -101,8 +101,10 @@ final class IPVSBackend: ProxyBackend {
     }
   }
 
-  private func write(_ commands: [IPVSCommand], _ ports: ExternalIPRouting) throws(ProxyFailure) {
-    try withProxyFailure(to: "delete the routing rule for an external IP") {
+  private func writeToKernel(_ commands: [IPVSCommand], _ ports: ExternalIPRouting)
+    throws(ProxyFailure)
+  {
+    try mapErrorToProxyFailure(to: "delete the routing rule for an external IP") {
       try routing.sendBatch(ports.deletions)
     }
     do {
@@ -112,7 +114,7 @@ final class IPVSBackend: ProxyBackend {
         error == .notFound ? "; check that the kernel module ip_vs_\(scheduler) is available" : ""
       throw ProxyFailure("cannot update the IPVS table: \(error)\(hint)")
     }
-    try withProxyFailure(to: "add the routing rule for an external IP") {
+    try mapErrorToProxyFailure(to: "add the routing rule for an external IP") {
       try routing.sendBatch(ports.additions)
     }
   }

@@ -14,8 +14,10 @@ struct NetworkNamespaceLock: ~Copyable {
       throw ProxyFailure(
         "changing routes and firewall rules requires root: run the command with sudo")
     }
-    let file = try withProxyFailure(to: "open \(Self.path)") { try Files.open(Self.path, .read) }
-    guard try withProxyFailure(to: "lock \(Self.path)", { try file.tryLock() }) else {
+    let file = try mapErrorToProxyFailure(to: "open \(Self.path)") {
+      try Files.open(Self.path, .read)
+    }
+    guard try mapErrorToProxyFailure(to: "lock \(Self.path)", { try file.tryLock() }) else {
       throw ProxyFailure(
         "another Service proxy is already running in this network namespace: stop it first")
     }

@@ -33,7 +33,7 @@ public final class ProxyKernelWriter {
       routes = try ClusterRoutes(network, mode: mode, settings)
       switch mode {
       case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
-      case .nftables: backend = try ServiceFirewall(network, mode: .nftables)
+      case .nftables: backend = try NFTablesBackend(network, mode: .nftables)
       }
     }
 
@@ -56,7 +56,7 @@ public final class ProxyKernelWriter {
     if settings.routesPods, let failure = Self.checkKernelSupport(for: settings.overlay) {
       throw failure
     }
-    wireGuard = try withProxyFailure(to: "open a WireGuard netlink socket") {
+    wireGuard = try mapErrorToProxyFailure(to: "open a WireGuard netlink socket") {
       settings.overlay == .wireguard ? try WireGuardSocket() : nil
     }
     lock = try NetworkNamespaceLock()
@@ -65,7 +65,7 @@ public final class ProxyKernelWriter {
     stacks = try settings.networks.map { network throws(ProxyFailure) in
       try IPFamilyState(network, mode: mode, settings)
     }
-    conntrack = try withProxyFailure(to: "open a netfilter socket") {
+    conntrack = try mapErrorToProxyFailure(to: "open a netfilter socket") {
       try NetlinkSocket(.netfilter)
     }
   }
@@ -150,7 +150,7 @@ public final class ProxyKernelWriter {
   {
     if mode == nil { try ClusterRoutes.removeRoutesAndTunnels(family) }
     if mode != .ipvs { try IPVSBackend.removeKernelState(family) }
-    if mode != .nftables { try ServiceFirewall.removeTable(family, mode: .nftables) }
+    if mode != .nftables { try NFTablesBackend.removeTable(family, mode: .nftables) }
   }
 
   private func deleteConntrackEntries(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {

@@ -7,7 +7,7 @@ import StoreClient
 
 /// Runs one `ProxyCore` on a real kernel.
 ///
-///     NetworkFeed ---------\                 /--> ProxyKernelWriter
+///     NetworkRecordSource ---------\                 /--> ProxyKernelWriter
 ///     HostAddressMonitor ---+--> ProxyCore --+
 ///     StoreEffectExecutor -/                 \--> StoreEffectExecutor (status report)
 ///
@@ -21,7 +21,7 @@ public final class ProxyProcess {
   private let metrics: ProxyMetrics
   private let caller: StoreEffectExecutor?
   private let balancer: LoadBalancerNodeComponent
-  private let feed: NetworkFeed
+  private let feed: NetworkRecordSource
   private let ingress: IngressServer?
   private let bgp: BGPSpeaker?
   private let keyPublisher: WireGuardKeyPublisher?
@@ -32,7 +32,7 @@ public final class ProxyProcess {
 
   /// Creates a proxy that starts working when the loop runs.
   public init(
-    _ settings: ProxySettings, origin: NetworkFeed.Origin, loop: EventLoop, logger: Logger
+    _ settings: ProxySettings, origin: NetworkRecordSource.Origin, loop: EventLoop, logger: Logger
   ) throws {
     self.loop = loop
     self.logger = logger
@@ -75,10 +75,10 @@ public final class ProxyProcess {
         host.enqueue(.cached($0))
       }
     }
-    feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
+    feed = try NetworkRecordSource(origin, loop: loop, logger: logger) { [ingress, balancer] in
       bgp?.apply($0)
       keyPublisher?.apply($0)
-      host.enqueue(.batch(cache?.save($0) ?? $0))
+      host.enqueue(.batch(cache?.saveAndReturnChangesToApply($0) ?? $0))
       ingress?.apply($0)
       balancer.apply($0)
     }
@@ -156,7 +156,7 @@ public final class ProxyProcess {
       lastWriteTime = Machine.wallTime()
       metrics.lastWrite.set(lastWriteTime.milliseconds / 1000)
       // The conntrack sysctls exist only after the first rules have loaded the kernel module.
-      if !hasTunedConntrack { ConntrackSetting.applyAll(logger: logger) }
+      if !hasTunedConntrack { ConntrackSysctl.applyAll(logger: logger) }
       hasTunedConntrack = true
     } catch {
       metrics.failures.increment()

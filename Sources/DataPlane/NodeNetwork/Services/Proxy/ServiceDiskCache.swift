@@ -41,7 +41,7 @@ final class ServiceDiskCache {
   }
 
   /// Saves a batch from the store, and returns the batch that the proxy must apply.
-  func save(_ batch: NetworkChangeBatch) -> NetworkChangeBatch {
+  func saveAndReturnChangesToApply(_ batch: NetworkChangeBatch) -> NetworkChangeBatch {
     hasListed = true
     writer.apply(batch)
     // Defer the disk write, so that the kernel is updated first.
@@ -54,7 +54,7 @@ final class ServiceDiskCache {
 
   private func loadFromDisk() {
     guard !hasListed else { return }
-    loop.offload(to: worker) { [path, bootID] in
+    loop.runInBackground(to: worker) { [path, bootID] in
       Result { () throws(Errno) in CachedServices(decoding: try Files.read(path), boot: bootID) }
     } completion: { [self] outcome in
       guard !hasListed else { return }
@@ -76,12 +76,12 @@ final class ServiceDiskCache {
 
   /// Polls the node's pods until the store responds. The interval grows while nothing changes.
   private func pollPods(everySeconds seconds: Int) {
-    loop.offload(to: worker) { [readPods] in
+    loop.runInBackground(to: worker) { [readPods] in
       readPods(true)
     } completion: { [self] pods in
       guard cached != nil else { return }
       let hasChanged = exchange(&cachedPods, with: pods) != pods
-      if hasChanged, let batch = cached?.takeBatch(for: pods) { deliver(batch) }
+      if hasChanged, let batch = cached?.takeUpdatedRecords(for: pods) { deliver(batch) }
       let next = hasChanged ? 1 : min(seconds + 1, Self.pollSecondsMax)
       loop.schedule(after: .seconds(next)) { [weak self] in self?.pollPods(everySeconds: next) }
     }
@@ -93,7 +93,7 @@ final class ServiceDiskCache {
     guard !isWriting else { return }
     guard writer.beginReadingPods() else { return writeChanges() }
     isWriting = true
-    loop.offload(to: worker) { [readPods] in
+    loop.runInBackground(to: worker) { [readPods] in
       readPods(false)
     } completion: { [self] pods in
       writer.setPods(pods)
@@ -105,7 +105,7 @@ final class ServiceDiskCache {
     let next = writer.nextWrite()
     isWriting = next != nil
     guard let next else { return }
-    loop.offload(to: worker) { [path] in
+    loop.runInBackground(to: worker) { [path] in
       ServiceDiskCache.perform(next, at: path)
     } completion: { [self] failure in
       guard let failure else {
@@ -124,7 +124,7 @@ final class ServiceDiskCache {
     }
   }
 
-  private static func perform(_ write: ServiceCacheWriter.Write, at path: String) -> Errno? {
+  private static func perform(_ write: ServiceCacheWriter.FileWrite, at path: String) -> Errno? {
     do throws(Errno) {
       switch write {
       case .append(let block): try Files.open(path, [.write, .append]).write(block)

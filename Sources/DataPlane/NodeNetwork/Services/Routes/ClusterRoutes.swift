@@ -30,7 +30,7 @@ final class ClusterRoutes {
     usesRouters =
       settings.overlay == .hostRoutes
       && settings.bgp.peers.contains { $0.address.family == network.family }
-    kernel = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    kernel = try mapErrorToProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
     try checkNodeAddresses()
   }
 
@@ -39,16 +39,18 @@ final class ClusterRoutes {
     let family = network.family
     var differences = 0
     // Even a node without pods forwards NodePort traffic.
-    if try withProxyFailure(to: "enable IP forwarding", { try IPStack.enableForwarding(family) }) {
+    if try mapErrorToProxyFailure(
+      to: "enable IP forwarding", { try IPStack.enableForwarding(family) })
+    {
       differences += 1
     }
     let device = overlay?.deviceName
-    if try withProxyFailure(
+    if try mapErrorToProxyFailure(
       to: device.map { "set up the device \($0)" } ?? "remove a tunnel", updateTunnel)
     {
       differences += 1
     }
-    var host = try withProxyFailure(to: "read the host's routes") {
+    var host = try mapErrorToProxyFailure(to: "read the host's routes") {
       let tunnel = try device.flatMap { try kernel.link(named: $0)?.index }
       // Fail if the tunnel device is missing, so that the plan never falls back to host routes.
       guard device == nil || tunnel != nil else { throw Errno.noDevice }
@@ -65,7 +67,7 @@ final class ClusterRoutes {
       }
     }
     let plan = RoutePlan(network, mode: mode, nodes: overlay == nil ? nil : nodes, host: host)
-    try withProxyFailure(to: "remove stale routes") { try kernel.delete(plan.deletions) }
+    try mapErrorToProxyFailure(to: "remove stale routes") { try kernel.delete(plan.deletions) }
     (peers, problems) = (plan.peers, plan.problems)
     for addition in plan.additions where try addRoutingEntry(addition) { differences += 1 }
     return differences + plan.deletions.count
@@ -74,7 +76,7 @@ final class ClusterRoutes {
   /// Removes all routes and tunnels that a proxy created. IP forwarding stays enabled, because
   /// other programs may need it.
   static func removeRoutesAndTunnels(_ family: IPFamily) throws(ProxyFailure) {
-    try withProxyFailure(to: "remove the cluster's routes") {
+    try mapErrorToProxyFailure(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
       if family == .v4 { _ = try kernel.deleteTunnels(except: nil) }
       let entries = try kernel.managedEntries(family, tunnelIndex: nil)
@@ -89,7 +91,7 @@ final class ClusterRoutes {
     }
     // Ignore the host's networks within the pod CIDR, because CNI plugins assign such addresses to
     // the host.
-    let hostNetworks = try withProxyFailure(to: "read the host's routes") {
+    let hostNetworks = try mapErrorToProxyFailure(to: "read the host's routes") {
       try kernel.attachedNetworks(network.family)
     }
     .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }

@@ -14,8 +14,10 @@ final class HostAddressMonitor: EventSource {
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(ProxyFailure) {
     self.loop = loop
     self.onChange = onChange
-    notifications = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
-    try withProxyFailure(to: "watch the host's addresses") {
+    notifications = try mapErrorToProxyFailure(to: "open a netlink socket") {
+      try NetlinkSocket(.route)
+    }
+    try mapErrorToProxyFailure(to: "watch the host's addresses") {
       for family in IPStack.families {
         try notifications.join(group: LinkAddress.notificationGroup(family))
       }
@@ -25,7 +27,7 @@ final class HostAddressMonitor: EventSource {
 
   /// Returns the host's addresses, excluding loopback addresses and the address of each pod's link.
   static func readAddresses() throws(ProxyFailure) -> Set<IPAddress> {
-    try withProxyFailure(to: "read the host's addresses") {
+    try mapErrorToProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
       let all = try IPStack.families.flatMap { try kernel.addresses($0) }
       return Set(all.filter(\.servesNodePorts).map(\.address))

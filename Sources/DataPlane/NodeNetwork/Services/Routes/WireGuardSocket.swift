@@ -28,7 +28,7 @@ final class WireGuardSocket {
     var device = try readDevice()
     var differences = 0
     if device.publicKey == nil {
-      try withProxyFailure(to: "set the WireGuard private key") {
+      try mapErrorToProxyFailure(to: "set the WireGuard private key") {
         try socket.sendRequests([
           family.makeSetRequest(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))
         ])
@@ -38,13 +38,13 @@ final class WireGuardSocket {
     }
     let port = OverlayMode.wireGuardPort
     if device.port != port {
-      try withProxyFailure(to: "listen on UDP port \(port) for WireGuard") {
+      try mapErrorToProxyFailure(to: "listen on UDP port \(port) for WireGuard") {
         try socket.sendRequests([family.makeSetRequest(port: port)])
       }
       differences += 1
     }
     let plan = WireGuardPlan(peers: peers, keys: keys, device: device)
-    try withProxyFailure(to: "configure the WireGuard peers") {
+    try mapErrorToProxyFailure(to: "configure the WireGuard peers") {
       for change in plan.changes { try socket.sendRequests([family.request(for: change)]) }
     }
     (publicKey, problems) = (device.publicKey, plan.problems)
@@ -52,7 +52,7 @@ final class WireGuardSocket {
   }
 
   private func readDevice() throws(ProxyFailure) -> WireGuardDevice {
-    try withProxyFailure(to: "read the WireGuard device") {
+    try mapErrorToProxyFailure(to: "read the WireGuard device") {
       let messages: [NetlinkMessage] = try socket.dump(family.getDevice) { $0 }
       return try WireGuardNetlinkFamily.parseDevice(in: messages)
     }

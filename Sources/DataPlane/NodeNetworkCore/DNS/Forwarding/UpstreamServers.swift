@@ -12,10 +12,10 @@ struct UpstreamServers {
 
   private struct Server {
     let address: String
-    var fault: Fault?
+    var fault: ServerFailure?
   }
 
-  private struct Fault {
+  private struct ServerFailure {
     let until: Instant
     let probe: Question?
     var isLoop = false
@@ -50,7 +50,7 @@ struct UpstreamServers {
       return nil
     }
     let probe = DomainName("\(random.next()).\(random.next())").map { Question($0, .hinfo) }
-    servers[index].fault = Fault(until: now + Self.penalty, probe: probe)
+    servers[index].fault = ServerFailure(until: now + Self.penalty, probe: probe)
     return probe
   }
 

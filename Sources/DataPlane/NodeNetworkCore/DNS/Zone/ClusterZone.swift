@@ -17,7 +17,7 @@ import Objects
 /// it, and nil for a name that does not exist.
 public struct ClusterZone: Sendable {
   public let domain: DomainName
-  public var index = NetworkIndex()
+  public var index = NetworkRecordIndex()
   private let server: (name: DomainName, address: IPAddress)
   private let ranges: [IPRange]
   private let authority: RecordData

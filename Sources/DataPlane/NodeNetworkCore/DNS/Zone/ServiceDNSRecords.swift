@@ -10,7 +10,7 @@ import Objects
 struct ServiceDNSRecords {
   let name: ServiceName
   let service: ServiceRecord
-  let index: NetworkIndex
+  let index: NetworkRecordIndex
   let domain: DomainName
 
   /// Returns the records at the `labels` that precede the Service's name, including at least those

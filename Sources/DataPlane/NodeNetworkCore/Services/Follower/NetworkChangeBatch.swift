@@ -10,7 +10,7 @@ public struct NetworkChangeBatch: Hashable, Sendable {
   /// Whether a terminating pod is waiting for confirmation that this revision is in the kernel.
   public var wantsAcknowledgement: Bool
   /// All records of load balancers' addresses, if one of them has changed.
-  public var balancers: [IPAddress: BalancerRecord]?
+  public var balancers: [IPAddress: LoadBalancerAddressRecord]?
   /// The WireGuard public keys of all nodes, if one of them has changed.
   public var wireGuardKeys: [String: WireGuardKey]?
 

@@ -92,12 +92,14 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// The services whose destinations must be passed to `finishDrains`.
+  /// The services whose destinations must be passed to `removeDrainedDestinations`.
   public var drainingServices: [IPVSService.Key] { drains.keys.sorted() }
 
   /// Plans the deletion of the draining endpoints that have no connections or are past their
   /// deadline.
-  public mutating func finishDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
+  public mutating func removeDrainedDestinations(_ destinations: Destinations, now: Instant)
+    -> [IPVSCommand]
+  {
     var commands: [IPVSCommand] = []
     for key in drainingServices {
       let deadlines = drains.removeValue(forKey: key)

@@ -36,7 +36,7 @@ enum AffinityRules {
     NFTSet("affinity-\(seconds)s", key: FrontendKey.current)
   }
 
-  static func layout(timeouts: [UInt32]) -> NFTLayout {
+  static func setsAndChains(timeouts: [UInt32]) -> NFTTableLayout {
     let rules = timeouts.flatMap { seconds in
       FrontendKey.rules(
         originallyIn: frontendSet(seconds: seconds),
@@ -49,7 +49,7 @@ enum AffinityRules {
     // still has its client as the source.
     let priority = SourceNATRules.priority - 1
     let entry: NFTRule = [.goto(remember.name)]
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [endpoints, clients] + timeouts.map(frontendSet),
       chains: [
         check, remember,

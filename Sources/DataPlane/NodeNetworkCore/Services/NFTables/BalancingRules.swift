@@ -23,7 +23,7 @@ enum BalancingRules {
   /// translated only once.
   private static let priority = ServiceRangeProtectionRules.priority - 10
 
-  static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {
+  static func setsAndChains(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTTableLayout {
     // Always end with a rule for slot 0, which is always filled. It matches a packet whose frontend
     // loses endpoints between two rules.
     let draws: [NFTRule] = endpointCounts.union([1]).sorted(by: >).map {
@@ -32,7 +32,7 @@ enum BalancingRules {
     let pick = NFTChain(
       "pick-endpoint", rules: (hasAffinity ? [AffinityRules.lookUpClient] : []) + draws)
     let entry: NFTRule = [.isMember(FrontendKey.current, in: served), .goto(pick.name)]
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [served, endpoints],
       chains: [
         pick, NFTChain("nat-prerouting", .nat(.prerouting, priority: priority), rules: [entry]),

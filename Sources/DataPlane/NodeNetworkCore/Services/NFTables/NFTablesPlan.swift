@@ -38,23 +38,26 @@ public struct NFTablesPlan: Sendable {
     }
   }
 
-  public var layout: NFTLayout {
+  public var layout: NFTTableLayout {
     var shared =
-      RejectRules.layout(network, mode: mode) + SourceNATRules.layout(network)
-      + ServiceRangeProtectionRules.layout(network) + DNSRateRules.layout(network)
+      RejectRules.setsAndChains(network, mode: mode) + SourceNATRules.setsAndChains(network)
+      + ServiceRangeProtectionRules.setsAndChains(network)
+      + DNSRateLimitRules.setsAndChains(network)
     if !sourceRanges.values.isEmpty {
-      shared = shared + SourceRangeRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
+      shared =
+        shared + SourceRangeRules.setsAndChains(ranges: Set(sourceRanges.values.joined()).sorted())
     }
     guard mode == .nftables else { return shared }
     let timeouts = timeouts.values.sorted()
     let plain =
       shared
-      + BalancingRules.layout(endpointCounts: endpointCounts.values, hasAffinity: !timeouts.isEmpty)
-    return timeouts.isEmpty ? plain : plain + AffinityRules.layout(timeouts: timeouts)
+      + BalancingRules.setsAndChains(
+        endpointCounts: endpointCounts.values, hasAffinity: !timeouts.isEmpty)
+    return timeouts.isEmpty ? plain : plain + AffinityRules.setsAndChains(timeouts: timeouts)
   }
 
   /// Resets the plan to a complete table, and returns the elements that each set must have.
-  public mutating func loadTable(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
+  public mutating func resetToTable(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
     self = NFTablesPlan(network, mode: mode)
     var elements: [String: [NFTElement]] = [:]
     // Reserve capacity for the endpoint elements. They are by far the largest array, and growing it

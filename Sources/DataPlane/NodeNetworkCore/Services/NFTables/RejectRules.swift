@@ -12,7 +12,7 @@ enum RejectRules {
   private static let inputAfterIPVS: Int32 = 101
   private static let outputBeforeIPVS: Int32 = -150
 
-  static func layout(_ network: NodeNetworkSettings, mode: ProxyMode) -> NFTLayout {
+  static func setsAndChains(_ network: NodeNetworkSettings, mode: ProxyMode) -> NFTTableLayout {
     // Drop invalid packets instead of rejecting them. Conntrack has not translated such a packet,
     // and a reset would close its connection.
     let rejectChain = NFTChain(
@@ -31,7 +31,7 @@ enum RejectRules {
     // from a Service address.
     let outputGuard = NFTChain(
       "output-guard", .filter(.output, priority: 0), rules: dnsQueries + untranslated)
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [noEndpoints],
       chains: [
         rejectChain,

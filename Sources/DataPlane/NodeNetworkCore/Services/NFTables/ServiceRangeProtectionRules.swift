@@ -10,11 +10,11 @@ enum ServiceRangeProtectionRules {
   /// Runs before the host port chains, which have priority -100.
   static let priority: Int32 = -110
 
-  static func layout(_ network: NodeNetworkSettings) -> NFTLayout {
+  static func setsAndChains(_ network: NodeNetworkSettings) -> NFTTableLayout {
     let claims: [NFTRule] = network.serviceRanges.map {
       [.within(.destinationAddress, $0), .keepDestination]
     }
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [],
       chains: [
         NFTChain("claim-prerouting", .nat(.prerouting, priority: priority), rules: claims),

@@ -17,7 +17,7 @@ enum SourceNATRules {
   /// The chain's priority. It is below the usual 100, because the first source NAT rule wins.
   static let priority: Int32 = 90
 
-  static func layout(_ network: NodeNetworkSettings) -> NFTLayout {
+  static func setsAndChains(_ network: NodeNetworkSettings) -> NFTTableLayout {
     // Toward a pod, masquerading would pick the link-local address of the pod's gateway.
     let masqueradeChain = NFTChain(
       "hide-client",
@@ -46,7 +46,7 @@ enum SourceNATRules {
       rules.append([toClusterIP, .goto(preserveChain.name)])
     }
     let entry = NFTChain("nat-postrouting", .nat(.postrouting, priority: priority), rules: rules)
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [preservingSource, masquerading, hairpinPairs],
       chains: [masqueradeChain, preserveChain, entry])
   }

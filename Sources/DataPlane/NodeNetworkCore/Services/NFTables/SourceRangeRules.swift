@@ -16,7 +16,7 @@ enum SourceRangeRules {
     NFTSet("open-to-" + String("\(range)".map { $0 == ":" ? "_" : $0 }), key: FrontendKey.current)
   }
 
-  static func layout(ranges: [IPRange]) -> NFTLayout {
+  static func setsAndChains(ranges: [IPRange]) -> NFTTableLayout {
     let admissions: [NFTRule] = ranges.map { range in
       let frontends = frontendSet(openTo: range)
       return [
@@ -27,7 +27,7 @@ enum SourceRangeRules {
     let entry: NFTRule = [
       .connection(.new), .isMember(FrontendKey.current, in: restricted), .goto(check.name),
     ]
-    return NFTLayout(
+    return NFTTableLayout(
       sets: [restricted] + ranges.map(frontendSet),
       chains: [
         check,

@@ -23,7 +23,7 @@ public struct ProxyCore: Core, Sendable {
   /// The revisions applied by the kernel and by the node's ingress, if any. A terminating pod must
   /// be removed from both.
   private var drained = (kernel: Int64(0), ingress: Int64.max)
-  private var reporter: LeasedReporter<ProxyReport>
+  private var reporter: LeasedStatusReporter<ProxyReport>
   private var calls: UInt64 = 0
   private var stopDeadline: Instant?
   private var random: PRNG
@@ -89,7 +89,7 @@ public struct ProxyCore: Core, Sendable {
   public init(_ configuration: Configuration, entropy: UInt64) {
     self.configuration = configuration
     table = NodeServiceTable(node: configuration.node, networks: configuration.networks)
-    reporter = LeasedReporter(
+    reporter = LeasedStatusReporter(
       ProxyReport(mode: configuration.mode.rawValue), at: ProxyReport.storeKey(configuration.node))
     random = PRNG(seed: entropy)
   }
@@ -113,7 +113,7 @@ public struct ProxyCore: Core, Sendable {
   ) {
     let now = moment.instant
     for event in events { handle(event, at: moment, &effects) }
-    reporter.report.acknowledge(min(drained.kernel, drained.ingress))
+    reporter.report.acknowledgeRevision(min(drained.kernel, drained.ingress))
     if let stopDeadline {
       return effects.append(stopDeadline <= now ? .stopped : .wake(stopDeadline))
     }

@@ -37,7 +37,7 @@ struct PeerSelection {
       if hostAddresses.contains(address) {
         // A node on this host needs no route, because its agent adds one for each of its pods in
         // this same network namespace.
-        claimRange(of: peer)
+        reservePodRange(of: peer)
       } else if isRouted(peer) {
         routed.append(peer)
       } else {
@@ -48,7 +48,7 @@ struct PeerSelection {
       if let reason = rejectionReason(to: peer) {
         problems.append("no route to the pods of node \(peer.name): \(reason)")
       } else {
-        claimRange(of: peer)
+        reservePodRange(of: peer)
         peers.append(peer)
       }
     }
@@ -73,7 +73,7 @@ struct PeerSelection {
     return nil
   }
 
-  private mutating func claimRange(of peer: PeerNode) {
+  private mutating func reservePodRange(of peer: PeerNode) {
     owners[peer.podRange] = peer
     for range in peer.podRange.enclosingRanges { ownersWithin[range] = peer }
   }

@@ -63,46 +63,46 @@ public struct RoutePlan: Sendable {
     self.network = network
     self.host = host
     existing = Set(host.entries)
-    for range in network.serviceRanges { requireUnreachableRoute(range) }
-    if nodes != nil { requireUnreachableRoute(network.clusterRange) }
-    requireServiceRoutes(mode)
-    if let nodes { requirePodRoutes(of: nodes) }
+    for range in network.serviceRanges { planUnreachableRoute(range) }
+    if nodes != nil { planUnreachableRoute(network.clusterRange) }
+    planServiceRoutes(mode)
+    if let nodes { planPodRoutes(of: nodes) }
     // Direct the cluster's ranges to the main table, because a VPN's rule may send all packets to
     // its own table, which has only a default route.
     for range in network.serviceRanges + (nodes == nil ? [] : [network.clusterRange]) {
       let priority = RoutingEntry.mainRulePriority
-      require(
+      addDesiredEntry(
         .rule(RoutingRule(.toRange(range), table: NetworkRoute.mainTable, priority: priority)))
     }
     deletions = host.entries.filter { !desired.contains($0) }
   }
 
-  private mutating func requireUnreachableRoute(_ range: IPRange, table: UInt8? = nil) {
+  private mutating func planUnreachableRoute(_ range: IPRange, table: UInt8? = nil) {
     var route = route(to: range, linkIndex: nil)
     if let table { route.table = table }
     (route.kind, route.metric, route.source) = (.unreachable, Self.lastResortMetric, nil)
-    require(.route(route))
+    addDesiredEntry(.route(route))
   }
 
-  private mutating func requireServiceRoutes(_ mode: ProxyMode) {
+  private mutating func planServiceRoutes(_ mode: ProxyMode) {
     // IPv6 treats any non-local route through `lo` as unreachable.
     if mode == .ipvs || network.family == .v6 {
-      for range in network.serviceRanges { requireLocalRoute(range) }
+      for range in network.serviceRanges { planLocalRoute(range) }
     } else {
       for range in network.serviceRanges {
-        require(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
+        addDesiredEntry(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
       }
-      requireLocalRoute(IPRange(only: network.nameServer))
+      planLocalRoute(IPRange(only: network.nameServer))
     }
   }
 
-  private mutating func requireLocalRoute(_ range: IPRange) {
+  private mutating func planLocalRoute(_ range: IPRange) {
     var route = route(to: range, linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table) = (.local, NetworkRoute.localTable)
-    require(.route(route))
+    addDesiredEntry(.route(route))
   }
 
-  private mutating func requirePodRoutes(of nodes: [String: NodeRecord]) {
+  private mutating func planPodRoutes(of nodes: [String: NodeRecord]) {
     let selection = PeerSelection(among: nodes, network: network, hostAddresses: host.addresses) {
       // A WireGuard route has no gateway, so only the route to the node identifies the peer.
       existing.contains(.route(route(to: $0.podRange, via: $0)))
@@ -111,28 +111,29 @@ public struct RoutePlan: Sendable {
     (peers, problems) = (selection.peers, selection.problems)
     if host.tunnelIndex != nil {
       let mark = RoutingEntry.mark
-      require(.rule(RoutingRule(.from(network.clusterRange), table: mark, priority: UInt32(mark))))
+      addDesiredEntry(
+        .rule(RoutingRule(.from(network.clusterRange), table: mark, priority: UInt32(mark))))
     }
     for peer in selection.peers {
-      if let tunnel = host.tunnelIndex { requireTunnelEndpoint(of: tunnel, at: peer) }
-      require(.route(route(to: peer.podRange, via: peer)), for: peer)
+      if let tunnel = host.tunnelIndex { planTunnelEndpoint(of: tunnel, at: peer) }
+      addDesiredEntry(.route(route(to: peer.podRange, via: peer)), for: peer)
     }
   }
 
-  private mutating func requireTunnelEndpoint(of tunnel: UInt32, at peer: PeerNode) {
+  private mutating func planTunnelEndpoint(of tunnel: UInt32, at peer: PeerNode) {
     guard let end = peer.tunnelEndpoint else { return }
     let address = Tunnel.gateway(to: end, for: network.family)
     let hardware = Tunnel.hardwareAddress(ofNode: end)
     for table in Tunnel.neighbourTables(for: network.family) where host.overlay == .vxlan {
       let neighbour = Neighbour(
         table, address: address, hardwareAddress: hardware, linkIndex: tunnel)
-      require(.neighbour(neighbour), for: peer)
+      addDesiredEntry(.neighbour(neighbour), for: peer)
     }
     // If the device is deleted, packets must not use the unencrypted route in the main table.
     if host.overlay == .wireguard {
-      requireUnreachableRoute(IPRange(only: peer.address), table: RoutingEntry.mark)
+      planUnreachableRoute(IPRange(only: peer.address), table: RoutingEntry.mark)
     }
-    require(.route(tunnelRoute(to: peer)), for: peer)
+    addDesiredEntry(.route(tunnelRoute(to: peer)), for: peer)
   }
 
   /// Returns the route for packets from pods to the peer's own address.
@@ -142,7 +143,7 @@ public struct RoutePlan: Sendable {
     return route
   }
 
-  private mutating func require(_ entry: RoutingEntry, for peer: PeerNode? = nil) {
+  private mutating func addDesiredEntry(_ entry: RoutingEntry, for peer: PeerNode? = nil) {
     guard desired.insert(entry).inserted, !existing.contains(entry) else { return }
     additions.append(EntryAddition(entry: entry, node: peer?.name))
   }

@@ -19,7 +19,7 @@ public struct NodeServiceTable: Sendable {
   private var services: [ServiceName: ServiceEntry] = [:]
   /// The claims by frontend. Losing claims are kept, so that the next one takes over when the
   /// winner is removed.
-  private var claims: [Frontend: [FrontendClaim]] = [:]
+  private var claims: [Frontend: [FrontendCandidate]] = [:]
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
   private var servicesByTopology: Set<ServiceName> = []
@@ -119,12 +119,14 @@ public struct NodeServiceTable: Sendable {
 
   private mutating func recomputeStaleServices() -> [ServiceTableChange] {
     var touched: [Frontend] = []
-    for name in exchange(&stale, with: []) { recomputeClaims(of: name, touching: &touched) }
+    for name in exchange(&stale, with: []) {
+      recomputeFrontendCandidates(of: name, touching: &touched)
+    }
     var changes: [ServiceTableChange] = []
     changes.reserveCapacity(touched.count)
     for frontend in touched {
       let old = rows[frontend]
-      let new = claims[frontend]?.min { $0.outranks($1) }?.row
+      let new = claims[frontend]?.min { $0.takesPrecedenceOver($1) }?.row
       if new == nil { claims[frontend] = nil }
       guard new != old else { continue }
       rows[frontend] = new
@@ -133,19 +135,21 @@ public struct NodeServiceTable: Sendable {
     return changes
   }
 
-  private mutating func recomputeClaims(of name: ServiceName, touching touched: inout [Frontend]) {
+  private mutating func recomputeFrontendCandidates(
+    of name: ServiceName, touching touched: inout [Frontend]
+  ) {
     guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
     crashContext.set("service", name.namespace, name.name)
     defer { crashContext.clear() }
     for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
     touched += entry.claimed
 
-    var newClaims: [FrontendClaim] = []
+    var newClaims: [FrontendCandidate] = []
     truncated.remove(name)
     for topology in topologies {
       guard let record = entry.record else { break }
       var isTruncated = false
-      newClaims += topology.claims(
+      newClaims += topology.frontendCandidates(
         of: name, record, slices: entry.slices, isTruncated: &isTruncated)
       if isTruncated { truncated.insert(name) }
     }

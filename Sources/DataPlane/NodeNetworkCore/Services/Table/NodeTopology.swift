@@ -49,20 +49,20 @@ struct NodeTopology {
 
   /// Returns a Service's claims on this node. Rows beyond the limits are omitted, and `isTruncated`
   /// is set.
-  func claims(
+  func frontendCandidates(
     of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord],
     isTruncated: inout Bool
-  ) -> [FrontendClaim] {
+  ) -> [FrontendCandidate] {
     guard service.isProxied, let clusterIP = service.clusterIPs.first(of: network.family) else {
       return []
     }
     let clients = service.sourceRanges.filter { $0.family == network.family }
     var seen: Set<IPAddress> = []
     let external = service.externalAddresses.filter { seen.insert($0).inserted }
-    var claims: [FrontendClaim] = []
+    var claims: [FrontendCandidate] = []
     var (frontendsLeft, backendsLeft) = (Self.frontendsMax, Self.backendsMax)
     for port in service.ports where !isTruncated {
-      let candidates = candidates(for: port, in: slices)
+      let candidates = candidateEndpoints(for: port, in: slices)
       func addClaim(
         _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
       ) {
@@ -76,7 +76,7 @@ struct NodeTopology {
         let frontend = Frontend(endpoint, port.transport)
         guard !isTruncated, canServe(row, at: frontend) else { return }
         claims.append(
-          FrontendClaim(
+          FrontendCandidate(
             frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
       }
       addClaim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
@@ -127,7 +127,7 @@ struct NodeTopology {
   }
 
   /// The result is sorted by address, so that rows do not depend on dictionary order.
-  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord])
+  private func candidateEndpoints(for port: NamedPort, in slices: [String: EndpointsRecord])
     -> [CandidateEndpoint]
   {
     var candidates: [CandidateEndpoint] = []

@@ -88,7 +88,7 @@ struct RuleDefinitionValidator: SchemaWalker {
     switch compiled {
     case .failure(let failure):
       guard recordRejection(rule.source.stringMember(field)) else { return }
-      findings.report(.invalid, field, value: Self.goText(of: rule.source), failure.text)
+      findings.report(.invalid, field, value: Self.goStructText(of: rule.source), failure.text)
     case .success(let expression):
       let bounds = shape.map { ["self": $0.bound, "oldSelf": $0.bound] } ?? [:]
       let cost = Double(expression.estimatedCost(within: bounds)) * occurrences
@@ -137,7 +137,7 @@ struct RuleDefinitionValidator: SchemaWalker {
   }
 
   /// Returns a rule as Go prints its struct, but with values where Go shows addresses.
-  private static func goText(of rule: JSONObject) -> String {
+  private static func goStructText(of rule: JSONObject) -> String {
     func quotedField(_ field: String) -> String {
       GoStringFormatting.quoted(rule.stringMember(field))
     }

@@ -10,7 +10,7 @@ struct StructuralSchemaValidator: SchemaWalker {
   /// The patterns already validated. Large definitions repeat a few patterns hundreds of times.
   private var validPatterns: Set<String> = []
 
-  private enum Level: String {
+  private enum SchemaPosition: String {
     case root = "at the root"
     case item = "for specified array items"
     case field = "for specified object fields"
@@ -26,7 +26,7 @@ struct StructuralSchemaValidator: SchemaWalker {
     return check.findings.errors.sorted { Bytes($0.description) < Bytes($1.description) }
   }
 
-  private mutating func check(_ schema: JSONObject, _ level: Level) {
+  private mutating func check(_ schema: JSONObject, _ level: SchemaPosition) {
     if let items = schema["items"]?.object {
       withPath(.field("items")) { $0.check(items, .item) }
     } else if schema["type"] == "array" {
@@ -50,7 +50,7 @@ struct StructuralSchemaValidator: SchemaWalker {
   private static let preserving = "x-kubernetes-preserve-unknown-fields"
   private static let intOrString = "x-kubernetes-int-or-string"
 
-  private mutating func checkType(of schema: JSONObject, _ level: Level) {
+  private mutating func checkType(of schema: JSONObject, _ level: SchemaPosition) {
     let type = schema.stringMember("type")
     let isIntOrString = schema[Self.intOrString] == true
     for keyword in [Self.preserving, Self.embedded] where isIntOrString && schema[keyword] == true {
@@ -65,7 +65,7 @@ struct StructuralSchemaValidator: SchemaWalker {
     if level == .root, !type.isEmpty { findings.requireType("object", of: schema, level.rawValue) }
   }
 
-  private mutating func checkResource(_ schema: JSONObject, _ level: Level) {
+  private mutating func checkResource(_ schema: JSONObject, _ level: SchemaPosition) {
     for (name, expected) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
       guard let field = schema["properties"]?[name]?.object, field.stringMember("type") != expected
       else { continue }

@@ -27,7 +27,7 @@ struct RuleEvaluator {
     var converted: Value?
 
     mutating func celValue(_ node: SchemaNode) -> Value {
-      let value = converted ?? node.ruleValue(of: json)
+      let value = converted ?? node.celValue(of: json)
       converted = value
       return value
     }
@@ -103,7 +103,7 @@ struct RuleEvaluator {
     do {
       if case .bool(true) = try evaluate(test, variables) { return nil }
     } catch {
-      record(makeRuleError(.invalid, explanation(of: error, in: rule), node))
+      record(makeRuleError(.invalid, errorMessage(of: error, in: rule), node))
       return nil
     }
     let staticMessage =
@@ -131,7 +131,7 @@ struct RuleEvaluator {
     }
   }
 
-  private func explanation(of error: CELRuntimeError, in rule: ValidationRule) -> String {
+  private func errorMessage(of error: CELRuntimeError, in rule: ValidationRule) -> String {
     switch error {
     case .overBudget where budget == 0:
       "validation failed due to running out of cost budget, no further validation rules will be run"

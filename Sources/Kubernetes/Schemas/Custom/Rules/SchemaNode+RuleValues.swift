@@ -3,7 +3,7 @@ import JSON
 
 extension SchemaNode {
   /// Returns a value as rules see it, with the types of `RuleTypeInfo`.
-  func ruleValue(of value: JSONValue) -> Value {
+  func celValue(of value: JSONValue) -> Value {
     switch value {
     case .null, .bool: return Value(json: value)
     case .number(let number):
@@ -18,15 +18,15 @@ extension SchemaNode {
       if case .map(let keys) = kind {
         kind = .map(keys: keys.flatMap(PropertyNameEscaping.identifiers))
       }
-      return .list(ValueList(elements.map(items.ruleValue), kind: kind))
+      return .list(ValueList(elements.map(items.celValue), kind: kind))
     case .object(let object):
       if let entries {
         return .map(
-          ValueMap(fields: object.members.map { ($0.name, entries.ruleValue(of: $0.value)) }))
+          ValueMap(fields: object.members.map { ($0.name, entries.celValue(of: $0.value)) }))
       }
       // A field that is null counts as absent.
       let fields = object.members.filter { !$0.value.isNull }.flatMap { member in
-        let value = ruleValue(of: member)
+        let value = celValue(of: member)
         let identifiers = PropertyNameEscaping.identifiers(of: member.name)
         return (identifiers.isEmpty ? [member.name] : identifiers).map { (name: $0, value: value) }
       }
@@ -36,7 +36,7 @@ extension SchemaNode {
 
   /// Returns an object member as a CEL value. A preserved unknown field is included: rules cannot
   /// reference it, but `self == oldSelf` must detect a change to it.
-  private func ruleValue(of member: JSONObject.Member) -> Value {
+  private func celValue(of member: JSONObject.Member) -> Value {
     if isResource, member.name == "metadata", let metadata = member.value.object {
       let known = properties["metadata"]?.properties
       let visible = metadata.members.filter {
@@ -44,6 +44,6 @@ extension SchemaNode {
       }
       return Value(json: .object(JSONObject(distinct: visible)))
     }
-    return properties[member.name]?.ruleValue(of: member.value) ?? Value(json: member.value)
+    return properties[member.name]?.celValue(of: member.value) ?? Value(json: member.value)
   }
 }

@@ -8,9 +8,9 @@ extension Demonstration {
   ) { session in
     session.printStep(
       "Three pods run version 1.",
-      session.kubectlArguments(toDeploy: .web(version: "1"), replicas: 3),
+      session.kubectlArguments(toDeploy: .webWorkload(version: "1"), replicas: 3),
       "set env deployment web VERSION=1")
-    try await session.deploy(.web(version: "1"), replicas: 3)
+    try await session.deploy(.webWorkload(version: "1"), replicas: 3)
     try await session.awaitReady(3, of: "web")
 
     let runVersion2 = { (pods: [DemoPod]) in
@@ -31,7 +31,7 @@ extension Demonstration {
 }
 
 extension DemoWorkload {
-  fileprivate static func web(version: String) -> DemoWorkload {
+  fileprivate static func webWorkload(version: String) -> DemoWorkload {
     var web = DemoWorkload(name: "web", script: #"[ "$VERSION" = 3 ] && exit 1; "# + idleScript)
     web.container["env"] = [["name": "VERSION", "value": .string(version)]]
     return web
@@ -46,7 +46,7 @@ extension DemoSession {
     var states: [[String]] = []
     try await watchPods(of: "web", for: goal) {
       try await patch(
-        .deployment, "web", ["spec": ["template": podTemplate(of: .web(version: version))]])
+        .deployment, "web", ["spec": ["template": podTemplate(of: .webWorkload(version: version))]])
     } until: { pods in
       let ready = pods.filter(\.isReady).map { "v" + ($0.environmentVariable("VERSION") ?? "") }
         .sorted()

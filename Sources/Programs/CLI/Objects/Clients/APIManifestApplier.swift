@@ -25,19 +25,19 @@ struct APIManifestApplier {
   ]
 
   func applyManifests(
-    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
+    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
   ) async throws {
-    try ManifestFiles.throwIfAny(await dryRunProblems(of: manifests))
+    try ManifestFiles.throwIfAnyProblems(await dryRunProblems(of: manifests))
     var warnings = WarningPrinter()
     let definitions = Set(manifests.filter { $0.kind == .customResourceDefinition }.map(\.name))
     for manifest in manifests {
       if definitions.contains(manifest.kind.qualifiedPlural) { try await waitUntilServed(manifest) }
       do {
         let result = try await write(manifest, isDryRun: false)
-        warnings.print(result.warnings + SidecarHint.warnings(about: manifest))
+        warnings.print(result.warnings + JobSidecarWarning.warnings(about: manifest))
         onApplied(manifest, result.outcome)
-      } catch let rejection as Rejection {
-        try ManifestFiles.throwIfAny(rejection.problems(of: manifest))
+      } catch let rejection as WriteRejection {
+        try ManifestFiles.throwIfAnyProblems(rejection.problems(of: manifest))
       }
     }
   }
@@ -52,7 +52,7 @@ struct APIManifestApplier {
       var isChanged = true
       do {
         isChanged = try await write(manifest, isDryRun: true).isChanged
-      } catch let rejection as Rejection where rejection.code != 401 {
+      } catch let rejection as WriteRejection where rejection.code != 401 {
         if changedPrerequisites.isEmpty || ![403, 404].contains(rejection.code) {
           problems += rejection.problems(of: manifest)
         } else if try await !isAuthorized(manifest) {
@@ -85,7 +85,7 @@ struct APIManifestApplier {
   /// Waits up to ten seconds until the kind of a new CRD is served. If it never is, the following
   /// write reports the error.
   private func waitUntilServed(_ manifest: Manifest) async throws {
-    let root = ObjectAddress.pathPrefix(of: manifest.served.apiVersion)
+    let root = APIObjectReference.pathPrefix(of: manifest.served.apiVersion)
     for _ in 0..<100 {
       let resources = (try? await client.send("GET", root))?.json.at("resources").elements ?? []
       if resources.contains(where: { $0.memberText("name") == manifest.served.plural }) { return }
@@ -94,14 +94,14 @@ struct APIManifestApplier {
   }
 
   private typealias Result = (
-    outcome: ManifestApplyPlanner.Outcome, isChanged: Bool, warnings: [String]
+    outcome: ManifestApplyPlanner.ApplyResult, isChanged: Bool, warnings: [String]
   )
 
   private func write(_ manifest: Manifest, isDryRun: Bool) async throws -> Result {
     for _ in 1..<Self.attemptsMax {
       do {
         return try await writeOnce(manifest, isDryRun: isDryRun)
-      } catch let rejection as Rejection where rejection.code == 409 && mode == .clientSide {}
+      } catch let rejection as WriteRejection where rejection.code == 409 && mode == .clientSide {}
     }
     return try await writeOnce(manifest, isDryRun: isDryRun)
   }

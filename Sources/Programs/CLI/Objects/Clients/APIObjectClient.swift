@@ -27,7 +27,7 @@ struct APIObjectClient: ObjectClient {
     let kind = Kind.customResourceDefinition
     do {
       return ClusterView(try await objects(kind, in: nil))
-    } catch let rejection as Rejection where rejection.code == 403 {
+    } catch let rejection as WriteRejection where rejection.code == 403 {
       let items = try await sendKeelsonOnlyRequest("GET", "/page/api/definitions").at("items")
         .elements
       return ClusterView(items.map { Self.makeStoredObject($0, kind) })
@@ -38,7 +38,7 @@ struct APIObjectClient: ObjectClient {
     do {
       let object = Self.makeStoredObject(try await send("GET", Self.path(key)).json, key.kind)
       return (object, object.modRevision)
-    } catch let rejection as Rejection where rejection.code == 404 {
+    } catch let rejection as WriteRejection where rejection.code == 404 {
       return (nil, 0)
     }
   }
@@ -76,7 +76,7 @@ struct APIObjectClient: ObjectClient {
 
   func apply(
     _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
+    onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
   ) async throws {
     try await APIManifestApplier(client: self, mode: mode, fieldManager: fieldManager)
       .applyManifests(ManifestApplyPlanner.sortedInApplyOrder(manifests), onApplied)
@@ -90,7 +90,7 @@ struct APIObjectClient: ObjectClient {
       let (json, warnings) = try await send("DELETE", Self.path(key), .object(body))
       for warning in warnings { printError("Warning: \(warning)") }
       return json.at("details", "uid").string ?? json.uid
-    } catch let rejection as Rejection where rejection.code == 404 {
+    } catch let rejection as WriteRejection where rejection.code == 404 {
       return nil
     }
   }
@@ -124,7 +124,7 @@ struct APIObjectClient: ObjectClient {
       // The body is plain text for a path that is not served, such as that of a deleted CRD.
       let message = APIFailure(status: code, body: response.body).description
       let status = (try? JSONValue(parsing: response.body)) ?? ["message": .string(message)]
-      throw Rejection.denied(
+      throw WriteRejection.denied(
         AdmissionDenial(status: status.merging(["code": .number(Int64(code))])))
     }
     // Each field has the form `299 - "text"` (RFC 7234, section 5.5).
@@ -140,7 +140,8 @@ struct APIObjectClient: ObjectClient {
   {
     do {
       return try await send(method, path, body).json
-    } catch Rejection.denied(let denial) where denial.code == 404 && denial.details?["name"] == nil
+    } catch WriteRejection.denied(let denial)
+      where denial.code == 404 && denial.details?["name"] == nil
     {
       throw ObjectCommandError(
         "error: the API server at \(client.context.server.authority) does not support this "
@@ -153,7 +154,7 @@ struct APIObjectClient: ObjectClient {
     let scope = try namespace.flatMap {
       $0.isEmpty ? nil : "/namespaces/\(try validatedPathSegment($0))"
     }
-    return "\(ObjectAddress.pathPrefix(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
+    return "\(APIObjectReference.pathPrefix(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
   }
 
   static func path(_ key: ObjectKey) throws -> String {

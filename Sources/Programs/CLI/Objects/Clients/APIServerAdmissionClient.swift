@@ -29,7 +29,9 @@ struct APIServerAdmissionClient: AdmissionClient {
     flags.declare("api-key", .text, help: "private key file for --api-cert")
   }
 
-  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.AdmissionOutcome {
+  func admit(_ step: DelegatedAdmissionRequest) async throws
+    -> DelegatedAdmissionRequest.AdmissionOutcome
+  {
     guard let api = try values.apiAccess(servers: "master") ?? localAPIServers() else {
       throw ObjectCommandError(
         "error: an admission webhook or policy must check this change, "
@@ -38,7 +40,8 @@ struct APIServerAdmissionClient: AdmissionClient {
     }
     return await withCheckedContinuation { continuation in
       loop.submit { [loop] in
-        let client = DelegationClient(servers: api.endpoints, settings: api.settings, loop: loop)
+        let client = RemoteAdmissionClient(
+          servers: api.endpoints, settings: api.settings, loop: loop)
         client.admit(step) { outcome in
           client.close()
           continuation.resume(returning: outcome)

@@ -28,7 +28,7 @@ protocol ObjectClient: Sendable {
   /// Validates all manifests, and then applies them in order.
   func apply(
     _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void) async throws
+    onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void) async throws
   /// Requests the deletion. Returns the object's UID, or nil if the object does not exist.
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String?
 

@@ -16,7 +16,7 @@ struct StoreObjectClient: ObjectClient {
   let access: DirectObjectClient
   let values: FlagValues
   /// Set if `$KUBECONFIG` selects another cluster.
-  let mismatch: ClusterMismatch?
+  let mismatch: KubeconfigClusterMismatch?
 
   private static let attemptsMax = 5
 
@@ -63,7 +63,7 @@ struct StoreObjectClient: ObjectClient {
 
   func apply(
     _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
+    onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
   ) async throws {
     mismatch?.confirmOrExit()
     var applier = ManifestApplier(access: access)
@@ -72,7 +72,7 @@ struct StoreObjectClient: ObjectClient {
   }
 
   func diagnose(_ object: StoredObject) async throws -> Diagnosis {
-    let explanation = try await access.explanation(
+    let explanation = try await access.explainStatus(
       of: object, scheduling: values.loadSchedulerConfiguration())
     return Diagnosis(
       sentence: explanation.sentence, details: explanation.details,
@@ -95,7 +95,9 @@ struct StoreObjectClient: ObjectClient {
         below: ObjectRegistry.ruleCollections.map(\.prefix))
       guard let object = view[key] else { return nil }
       try await readContainedObjects(of: key, into: &view)
-      guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
+      guard
+        let transaction = try await transaction(
+          for: WriteStep([.delete(object, options)]), in: view)
       else { continue }
       for warning in transaction.warnings { printError("Warning: \(warning)") }
       // The object is already being deleted.
@@ -120,14 +122,15 @@ struct StoreObjectClient: ObjectClient {
 
   /// Builds the transaction for a write. Returns nil if the write needed admission by an API
   /// server, which found it outdated.
-  private func transaction(for step: Step, in view: ClusterView) async throws -> ObjectTransaction?
+  private func transaction(for step: WriteStep, in view: ClusterView) async throws
+    -> ObjectTransaction?
   {
     var context = DirectObjectClient.makePlanContext(for: view)
     do {
       return try access.registry.transaction(for: step, in: view, context: &context)
     } catch .needsAPIServer {
       return try await access.admittedTransaction(
-        DelegatedStep(step, of: access.registry, manager: nil))
+        DelegatedAdmissionRequest(step, of: access.registry, manager: nil))
     }
   }
 }

@@ -20,7 +20,7 @@ struct AvailabilityChecker: HistoryChecker {
   /// deleted even if they have become available since.
   private var expendablePods: [String: Set<String>] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     var problem: String?
     for change in moment.changes {
       switch change.kind {

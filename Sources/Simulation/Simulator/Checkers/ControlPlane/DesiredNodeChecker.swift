@@ -6,7 +6,7 @@ struct DesiredNodeChecker: HistoryChecker {
   static let name = "one-node"
   private var nodes: [String: String] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if case .desiredPod(let node, let uid) = change.key {
         if change.new == nil {

@@ -9,7 +9,7 @@ struct DuplicateCreationChecker: HistoryChecker {
   /// For each ReplicaSet, the desired replicas of each generation since the observed one.
   private var desiredReplicas: [String: [Int64: Int64]] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     let problem = moment.changes.compactMap(\.created).compactMap {
       violation(with: $0, moment.view)
     }.first

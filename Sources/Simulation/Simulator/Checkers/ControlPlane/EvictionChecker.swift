@@ -13,7 +13,7 @@ struct EvictionChecker: HistoryChecker {
 
   private var absences: [String: [HeartbeatGap]] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard case .heartbeat(let node) = change.key else { continue }
       if change.new == nil {

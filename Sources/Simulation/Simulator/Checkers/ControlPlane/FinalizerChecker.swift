@@ -4,7 +4,7 @@ import Objects
 struct FinalizerChecker: HistoryChecker {
   static let name = "finalizer"
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard !moment.isWrittenByUser else { return nil }
     for change in moment.changes {
       guard let old = change.old, old.meta.finalizers.contains(SimulatedUser.finalizer) else {

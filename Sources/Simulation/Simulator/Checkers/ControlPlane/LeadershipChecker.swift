@@ -11,7 +11,7 @@ struct LeadershipChecker: HistoryChecker {
   /// By component: each candidate's creation revision and lease.
   private var candidates: [String: [(created: Int64, lease: Int64)]] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     let problem = violation(in: moment)
     for change in moment.changes {
       guard case .candidate(let component, let lease) = change.key else { continue }
@@ -66,7 +66,7 @@ struct LeadershipChecker: HistoryChecker {
   }
 
   /// Returns the component whose candidate key appears in the compares of these Txns.
-  private static func declaredComponent(_ authors: [TxnTracker.Entry]) -> String? {
+  private static func declaredComponent(_ authors: [TxnTracker.TrackedTxn]) -> String? {
     for compare in authors.flatMap(\.txn.compare) where compare.rangeEnd.isEmpty {
       if case .candidate(let component, _) = StoreKey(compare.key) { return component }
     }

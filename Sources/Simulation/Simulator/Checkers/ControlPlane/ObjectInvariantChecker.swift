@@ -6,7 +6,7 @@ import Objects
 struct ObjectInvariantChecker: HistoryChecker {
   static let name = "object"
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     for change in moment.changes where change.kind != nil {
       guard let new = change.new else { continue }
       if new.json["metadata"]?["resourceVersion"] != nil {

@@ -9,19 +9,19 @@ struct PodWriteBudgetChecker: HistoryChecker {
   static let revisionsMax = 8
   static let bytesFactorMax = 4
 
-  private struct Cost {
+  private struct WriteCost {
     var revisions = 0
     var bytes = 0
   }
 
   /// The costs of the pods that are not running yet.
-  private var costs: [String: Cost] = [:]
+  private var costs: [String: WriteCost] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     var spent: [String: Int] = [:]
     for change in moment.changes {
       guard let uid = Self.podUID(of: change) else { continue }
-      if change.kind == .pod, change.created != nil { costs[uid] = Cost() }
+      if change.kind == .pod, change.created != nil { costs[uid] = WriteCost() }
       spent[uid, default: 0] += change.bytes
     }
     for (uid, bytes) in spent where costs[uid] != nil {

@@ -9,7 +9,7 @@ import Objects
 struct SingleChangePerCollectionChecker: HistoryChecker {
   static let name = "one-object"
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     var seen: Set<Kind> = []
     for change in moment.changes {
       guard let kind = change.kind else { continue }

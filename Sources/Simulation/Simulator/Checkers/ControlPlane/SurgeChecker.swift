@@ -10,7 +10,7 @@ struct SurgeChecker: HistoryChecker {
   /// The existing and requested pods of each Deployment after the previous revision.
   private var committedPods: [String: Int64] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     var problem: String?
     for change in moment.changes where change.kind == .deployment {
       if let deployment = change.new {

@@ -61,24 +61,28 @@ private struct CompleteWorkloadScenario: ClusterScenario {
     let own = scenario.reconcilers
     let watched = Set(own.flatMap(\.collections))
     let kinds = Kind.all.filter { Self.basicKinds.contains($0) || watched.contains(.objects($0)) }
-    let basic = Set(ReconcilerTable.controllerManagerReconcilers(of: Self.basicKinds).map(\.name))
-      .subtracting(own.map(\.name))
+    let basic = Set(
+      BuiltInReconcilers.controllerManagerReconcilers(of: Self.basicKinds).map(\.name)
+    )
+    .subtracting(own.map(\.name))
     reconcilers =
       own
-      + ReconcilerTable.controllerManagerReconcilers(of: kinds).filter { basic.contains($0.name) }
+      + BuiltInReconcilers.controllerManagerReconcilers(of: kinds).filter {
+        basic.contains($0.name)
+      }
   }
 
   var actions: [UserAction] { [.create(ObjectKey(.namespace, name: "default"))] + scenario.actions }
   var checkers: [any HistoryChecker] { scenario.checkers }
   var milestones: [RequiredEvent] { scenario.milestones }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let terminating = view.objects(.pod).filter(\.meta.isBeingDeleted)
     let notReady = cluster.plan.nodes.filter {
       view[ObjectKey(.node, name: $0)]?.node?.isReady != true
     }
-    return scenario.differences(in: cluster)
+    return scenario.endStateDifferences(in: cluster)
       + terminating.map { "\($0.meta.name) is on its way out" }
       + notReady.map { "\($0) is not ready" }
   }

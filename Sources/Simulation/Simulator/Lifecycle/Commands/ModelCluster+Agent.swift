@@ -16,7 +16,7 @@ extension ModelCluster {
       guard hosts[host].roles.contains(.controlPlane), let agent = hosts[host].processes?.agent,
         let rotationState = hosts[host].files.caBundle?.rotationState
       else { return [] }
-      var plan = RotationPlan(now: time(on: host), validity: certificateSettings)
+      var plan = CARotationPlan(now: time(on: host), validity: certificateSettings)
       plan.hosts = agent.rotationHosts
       if plan.nextStepTime(from: rotationState) <= plan.now {
         return try rotateCA(on: host, isRequested: false)
@@ -45,7 +45,7 @@ extension ModelCluster {
     plan.hasNewerLocalCAs = hasNewerCABundle(host, than: store)
     return plan.steps.mapToEffects { try $0.perform($1, on: host, store, as: snapshot) }
       + [
-        .leafEffect("wait for a change") {
+        .withoutFollowUps("wait for a change") {
           $0.hosts[host].processes?.agent.revision = snapshot.revision
         }
       ]
@@ -76,7 +76,7 @@ extension ModelCluster {
       hosts[host].processes?.agent.savedServers = servers
     case .publishRecords:
       guard hosts[host].roles.contains(.controlPlane) else { return [] }
-      let current = rotationHosts(on: host, store)
+      let current = hostsReportingRotation(on: host, store)
       hosts[host].processes?.agent.rotationHosts = current
     case .repeatRemoval(let writes):
       if try self.storeIndex(for: host) == store, stores[store].revision == snapshot.revision {
@@ -108,7 +108,7 @@ extension ModelCluster {
   }
 
   private static func shutdownEffects(_ host: Int, isRemoved: Bool) -> [ModelEffect] {
-    let stop = ModelEffect.leafEffect("stop the host") { cluster in
+    let stop = ModelEffect.withoutFollowUps("stop the host") { cluster in
       cluster.hosts[host].processes = nil
       guard isRemoved, let uid = cluster.hosts[host].files.plan?.uid else { return }
       cluster.hosts[host].files.history.recordHosts(HostList(), removed: [uid])

@@ -65,7 +65,8 @@ extension ModelCluster {
       }
       return try credentials(for: record, on: server)
     }
-    let list = history(of: server, adding: store).excludingRemoved(stores[store].records.list)
+    let list = updatedHostHistory(of: server, adding: store).excludingRemovedHosts(
+      stores[store].records.list)
     switch try peer.decideRenewal(
       claiming: hosts[host].files.plan, in: list, podRange: Self.podRange, apiAddress: nil)
     {
@@ -102,9 +103,9 @@ extension ModelCluster {
     -> [ModelEffect]
   {
     [
-      .leafEffect("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
-      .leafEffect("save the servers") { $0.hosts[host].files.servers = credentials.servers },
-      .leafEffect("save the certificate") {
+      .withoutFollowUps("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
+      .withoutFollowUps("save the servers") { $0.hosts[host].files.servers = credentials.servers },
+      .withoutFollowUps("save the certificate") {
         $0.hosts[host].files.certificate = credentials.certificate
       },
     ]
@@ -112,10 +113,11 @@ extension ModelCluster {
 
   // MARK: - Rotation
 
-  func rotationHosts(on host: Int, _ store: Int) -> RotationPlan.ReportingHosts {
+  func hostsReportingRotation(on host: Int, _ store: Int) -> CARotationPlan.HostRotationProgress {
     let records = stores[store].records
-    return RotationPlan.ReportingHosts(
-      history(of: host, adding: store).includingMissing(records.list), excluding: hosts[host].name,
+    return CARotationPlan.HostRotationProgress(
+      updatedHostHistory(of: host, adding: store).includingUnregisteredHosts(records.list),
+      excluding: hosts[host].name,
       reports: records.reports, generation: stores[store].caBundle?.generation ?? 0)
   }
 
@@ -131,8 +133,8 @@ extension ModelCluster {
       guard cluster.stores[store].caBundle == current else {
         throw UnavailableError(operation: "update the CAs")
       }
-      var plan = RotationPlan(now: cluster.time(on: host), validity: cluster.certificateSettings)
-      (plan.hosts, plan.bug) = (cluster.rotationHosts(on: host, store), cluster.bug)
+      var plan = CARotationPlan(now: cluster.time(on: host), validity: cluster.certificateSettings)
+      (plan.hosts, plan.bug) = (cluster.hostsReportingRotation(on: host, store), cluster.bug)
       var next = current
       for step in try plan.steps(from: current.rotationState, isRequested: isRequested) {
         next.apply(step, created: cluster.createCA(on: host))
@@ -153,7 +155,7 @@ extension ModelCluster {
   /// Simulates `keelson certs replace-ca`, and the manual copying of the new CAs to other hosts.
   mutating func replaceCAs(on host: Int, copyingTo others: [Int]) -> [ModelEffect] {
     guard var next = hosts[host].files.caBundle else { return [] }
-    let plan = RotationPlan(now: time(on: host), validity: certificateSettings)
+    let plan = CARotationPlan(now: time(on: host), validity: certificateSettings)
     for step in plan.replacementSteps(from: next.rotationState) {
       next.apply(step, created: createCA(on: host))
     }
@@ -162,14 +164,17 @@ extension ModelCluster {
     }
     hasPassedRotationDeadline = false
     return Self.applyCABundleEffects(next, on: host) + [
-      .leafEffect("restart the agent") { $0.restartAgent(on: host) }
-    ] + others.map { [next] other in .leafEffect("copy the CAs") { $0.hosts[other].save(next) } }
+      .withoutFollowUps("restart the agent") { $0.restartAgent(on: host) }
+    ]
+      + others.map { [next] other in
+        .withoutFollowUps("copy the CAs") { $0.hosts[other].save(next) }
+      }
   }
 
   private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect]
   {
     [
-      .leafEffect("save the CAs") { $0.hosts[host].save(caBundle) },
+      .withoutFollowUps("save the CAs") { $0.hosts[host].save(caBundle) },
       ModelEffect("renew") { try $0.renewCertificates(on: host) },
     ]
   }

@@ -5,7 +5,8 @@ import ClusterCore
 extension ModelCluster {
   func removeHost(_ name: String, on host: Int) throws -> [ModelEffect] {
     let store = try storeIndex(for: host)
-    let list = history(of: host, adding: store).includingMissing(stores[store].records.list)
+    let list = updatedHostHistory(of: host, adding: store).includingUnregisteredHosts(
+      stores[store].records.list)
     // The command fails with "not found", from which the operator knows that the host is removed.
     guard list[name] != nil else { return [] }
     let record = try HostRemovalPlan.recordToRemove(

@@ -14,7 +14,7 @@ extension ModelCluster {
   mutating func restore(on host: Int) throws -> [ModelEffect] {
     guard let backup else { return [] }
     let files = hosts[host].files
-    var observed = RestoreObservation(manifest: backup.manifest, now: time(on: host))
+    var observed = RestoreObservedState(manifest: backup.manifest, now: time(on: host))
     (observed.isMultiHost, observed.isConfirmed, observed.bug) = (true, true, bug)
     observed.existingCluster = files.plan.map { _ in backup.manifest.cluster }
     observed.journal = files.journal
@@ -31,7 +31,9 @@ extension ModelCluster {
       restored = try RestoredHosts(
         new: newRecord(for: host, roles: .all), history: history, podRange: Self.podRange)
     }
-    let old = history.includingMissing(HostList()).hosts.filter { $0.uid != restored.localHost.uid }
+    let old = history.includingUnregisteredHosts(HostList()).hosts.filter {
+      $0.uid != restored.localHost.uid
+    }
     observed.respondingHosts = old.filter { record in
       (record.roles.contains(.store) || observed.isNewHost && record.roles.isServer)
         && self.host(at: record.address).map { canReach(host, $0) } == true
@@ -57,21 +59,22 @@ extension ModelCluster {
       let caBundle =
         hosts[host].files.plan == nil ? backup.files.caBundle : hosts[host].files.caBundle
       return [
-        .leafEffect("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
-        .leafEffect("save the old servers") {
+        .withoutFollowUps("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
+        .withoutFollowUps("save the old servers") {
           $0.hosts[host].files.replacedServers.add(old, bug: bug)
         },
-        .leafEffect("save the time") { cluster in
+        .withoutFollowUps("save the time") { cluster in
           let now = cluster.time(on: host)
           cluster.hosts[host].files.conflict.restored = now
-        }, .leafEffect("save the history") { $0.hosts[host].files.history = restored.history },
-        .leafEffect("clear the servers") { $0.hosts[host].files.servers = HostList() },
-        .leafEffect("save the plan") { $0.hosts[host].files.plan = restored.localHost },
+        },
+        .withoutFollowUps("save the history") { $0.hosts[host].files.history = restored.history },
+        .withoutFollowUps("clear the servers") { $0.hosts[host].files.servers = HostList() },
+        .withoutFollowUps("save the plan") { $0.hosts[host].files.plan = restored.localHost },
       ]
     case .replaceStore:
       let draft = hosts[host].files.memberDraft
       hosts[host].files.member = nil
-      return [.leafEffect("install the draft") { $0.hosts[host].files.member = draft }]
+      return [.withoutFollowUps("install the draft") { $0.hosts[host].files.member = draft }]
     case .updateHosts: return Self.updateHosts(on: host, to: restored)
     case .startCluster: return [Self.startHostEffect(host, isRestoring: true)]
     case .removeJournal: hosts[host].files.journal = nil
@@ -82,20 +85,23 @@ extension ModelCluster {
   private static func updateHosts(on host: Int, to restored: RestoredHosts) -> [ModelEffect] {
     let records = ModelEffect("update the records") { cluster in
       let store = try cluster.storeIndex(for: host)
-      return restored.records(replacing: cluster.stores[store].records.list).map { record in
-        .leafEffect("store a record") { $0.put(record, in: store) }
+      return restored.hostRecordsToWrite(replacing: cluster.stores[store].records.list).map {
+        record in
+        .withoutFollowUps("store a record") { $0.put(record, in: store) }
       }
     }
     func repeatRemovalsEffect() -> ModelEffect {
       ModelEffect("repeat a removal") { cluster in
         let store = try cluster.storeIndex(for: host)
         let records = cluster.stores[store].records
-        guard restored.history.excludingRemoved(records.list) != records.list else { return [] }
+        guard restored.history.excludingRemovedHosts(records.list) != records.list else {
+          return []
+        }
         cluster.stores[store].commit(records.writes(repeatingRemovalOf: restored.history))
         return [repeatRemovalsEffect()]
       }
     }
-    let caBundle = ModelEffect.leafEffect("store the CAs") { cluster in
+    let caBundle = ModelEffect.withoutFollowUps("store the CAs") { cluster in
       let store = try cluster.storeIndex(for: host)
       var newest = [cluster.stores[store].caBundle, cluster.hosts[host].files.caBundle]
         .compactMap(\.self).max { $0.generation < $1.generation }
@@ -107,20 +113,20 @@ extension ModelCluster {
     let member = ModelHost.Processes(versions: [:], isMemberOnly: true, isLoopbackOnly: true)
     return [
       ModelEffect("renew") { try $0.renewCertificates(on: host) },
-      .leafEffect("start the member") { $0.hosts[host].processes = member },
+      .withoutFollowUps("start the member") { $0.hosts[host].processes = member },
       records, repeatRemovalsEffect(), caBundle,
-      .leafEffect("stop the member") { $0.hosts[host].processes = nil },
+      .withoutFollowUps("stop the member") { $0.hosts[host].processes = nil },
     ]
   }
 
   mutating func reconnect(_ host: Int, to address: IPv4Address) throws -> [ModelEffect] {
     let decision = ModelEffect("check the member") { cluster in
-      var member: MemberPlan?
+      var member: StoreMemberJoinPlan?
       if cluster.hosts[host].roles.contains(.store) {
         let store = try cluster.storeIndex(for: host, includesOwn: false)
         member = cluster.stores[store].memberPlan(for: try cluster.localHostRecord(of: host))
       }
-      return ReconnectionPlan.steps(member: member).mapToEffects { cluster, step in
+      return HostReconnectionPlan.steps(member: member).mapToEffects { cluster, step in
         switch step {
         case .stopHost: cluster.hosts[host].processes = nil
         case .fetchServers: return try cluster.requestCertificates(for: host, from: address)

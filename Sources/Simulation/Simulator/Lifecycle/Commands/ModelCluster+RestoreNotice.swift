@@ -27,13 +27,15 @@ extension ModelCluster {
   }
 
   mutating func checkServingAfterRestore(on host: Int, restore: WallTime?) {
-    guard hosts[host].roles.isServer, let store = servingStoreWithNode(on: host) else { return }
+    guard hosts[host].roles.isServer, let store = servingStoreThatHasNode(on: host) else { return }
     let servers = hosts.indices.filter {
       $0 == host || restore != nil && hosts[$0].files.member?.store == store && canReach(host, $0)
     }
     let started = servers.compactMap { hosts[$0].processes?.started }.min() ?? now
     let uptime = Duration.milliseconds(now.milliseconds - started.milliseconds)
-    updateRestoreConflict(on: host) { $0.recordServing(uptime: uptime, restore: restore, now: $1) }
+    updateRestoreConflict(on: host) {
+      $0.recordClusterServing(uptime: uptime, restore: restore, now: $1)
+    }
   }
 
   /// `change` also receives the host's current time.
@@ -50,20 +52,20 @@ extension ModelCluster {
     let age = hosts[sender].files.conflict.restoreAge(at: time(on: sender))
     let restore = RestoreConflict.restoreTime(age: age, now: time(on: host))
     checkServingAfterRestore(on: host, restore: restore)
-    if hosts[host].files.conflict.hasServed(since: restore, bug: bug) || hasSingleCA {
+    if hosts[host].files.conflict.wasClusterServing(since: restore, bug: bug) || hasSingleCA {
       return updateRestoreConflict(on: host) { $0.recordOtherCluster(at: address, now: $1) }
     }
     // Each restore advances the clock by a minute first, so only processes at least that old can
     // predate it.
     let isOlder = now.milliseconds - (hosts[host].processes?.started ?? now).milliseconds >= 60_000
     checkInvariant(
-      !isOlder || servingStoreWithNode(on: host) == nil,
+      !isOlder || servingStoreThatHasNode(on: host) == nil,
       "\(hosts[host].name) was serving, and stopped for a restored copy")
     hosts[host].processes = nil
     if isReplaced { hosts[host].files.conflict.replacedBy = address }
   }
 
-  private func servingStoreWithNode(on host: Int) -> Int? {
+  private func servingStoreThatHasNode(on host: Int) -> Int? {
     let own =
       hosts[host].roles.contains(.store) ? servingStore(on: host) : try? storeIndex(for: host)
     guard let own else { return nil }

@@ -15,20 +15,20 @@ extension ModelCluster {
   {
     let joiningHost = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
     var request = JoinRequest(joiningHost: joiningHost, podRange: Self.podRange)
-    request.replaced = uid.map { JoinTokenGrant.ReplacedHost(name: joiningHost.name, uid: $0) }
+    request.replaced = uid.map { JoinTokenRecord.ReplacedHost(name: joiningHost.name, uid: $0) }
     return try setupPlan(of: host).joinSteps().mapToEffects { [request] in
       try $0.perform($1, request, on: host, server: server)
     } + [Self.startHostEffect(host)]
   }
 
-  private func setupPlan(of host: Int) -> SetupPlan {
-    var plan = SetupPlan(directory: hosts[host].name)
+  private func setupPlan(of host: Int) -> HostSetupPlan {
+    var plan = HostSetupPlan(directory: hosts[host].name)
     plan.existingHostName = hosts[host].files.plan?.name
     (plan.hasJoinSecret, plan.bug) = (hosts[host].files.joinSecret != nil, bug)
     return plan
   }
 
-  private mutating func perform(_ step: SetupPlan.InitStep, on host: Int) {
+  private mutating func perform(_ step: HostSetupPlan.InitStep, on host: Int) {
     switch step {
     case .deleteJoinFiles: hosts[host].files = ModelHost.Files()
     case .createCAs:
@@ -41,7 +41,7 @@ extension ModelCluster {
   }
 
   private mutating func perform(
-    _ step: SetupPlan.JoinStep, _ request: JoinRequest, on host: Int, server: Int
+    _ step: HostSetupPlan.JoinStep, _ request: JoinRequest, on host: Int, server: Int
   ) throws -> [ModelEffect] {
     switch step {
     case .createSecret:
@@ -51,7 +51,7 @@ extension ModelCluster {
     case .deleteKeys:
       hosts[host].files.caBundle = nil
       hosts[host].files.certificate = nil
-      hosts[host].files.history = HostHistory()
+      hosts[host].files.history = HostMembershipHistory()
     case .saveResponse:
       return hosts[host].admission.map { Self.saveCredentialsEffects($0.credentials, on: host) }
         ?? []
@@ -71,12 +71,12 @@ extension ModelCluster {
       throw UnavailableError(operation: "connect to the control plane host")
     }
     let (store, secret) = (try storeIndex(for: server), hosts[host].files.joinSecret ?? 0)
-    let record = try request.admittedRecord(
-      in: stores[store].records.list, history: history(of: server, adding: store)
+    let record = try request.recordForJoiningHost(
+      in: stores[store].records.list, history: updatedHostHistory(of: server, adding: store)
     ) { text in
       var digest = TraceHash()
       digest.add(Bytes(text))
-      return Self.uid(digest.value ^ UInt64(secret))
+      return Self.paddedUID(digest.value ^ UInt64(secret))
     }
     put(record, in: store)
     let credentials = try credentials(for: record, on: server, from: store)
@@ -90,11 +90,11 @@ extension ModelCluster {
 
   mutating func newRecord(for host: Int, roles: HostRoles) -> HostRecord {
     var record = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
-    record.uid = Self.uid(UInt64(nextID()))
+    record.uid = Self.paddedUID(UInt64(nextID()))
     return record
   }
 
-  private static func uid(_ number: UInt64) -> String {
+  private static func paddedUID(_ number: UInt64) -> String {
     let digits = String(number, radix: 16)
     return digits + String(repeating: "-", count: HostRecord.uidLength - digits.count)
   }

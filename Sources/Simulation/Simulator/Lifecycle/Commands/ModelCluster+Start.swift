@@ -52,7 +52,9 @@ extension ModelCluster {
       }
     case .announce:
       let store = try storeIndex(for: host)
-      put(try RegistrationPlan.announcedRecord(of: own, in: stores[store].records.list), in: store)
+      put(
+        try HostRegistrationPlan.recordMarkedServing(of: own, in: stores[store].records.list),
+        in: store)
     case .saveServers:
       let servers = stores[try storeIndex(for: host)].records.list.servers
       hosts[host].files.servers = servers
@@ -78,12 +80,14 @@ extension ModelCluster {
     startMember(on: host)
   }
 
-  private mutating func perform(_ step: MemberPlan.Step, on host: Int) throws -> [ModelEffect] {
+  private mutating func perform(_ step: StoreMemberJoinPlan.Step, on host: Int) throws
+    -> [ModelEffect]
+  {
     switch step {
     case .remove(let id):
       try removeMember(id, through: try endpointHost(for: host, includesOwn: false))
     case .add(let url):
-      let entry = MemberPlan.MemberEntry(id: UInt64(nextID()), name: "", peerURLs: [url])
+      let entry = StoreMemberJoinPlan.MemberEntry(id: UInt64(nextID()), name: "", peerURLs: [url])
       let store = try storeIndex(for: host, includesOwn: false)
       stores[store].members.append(entry)
     }
@@ -96,10 +100,10 @@ extension ModelCluster {
       return []
     }
     let step = try registrationPlan(of: own, on: host, store).stepAtStart()
-    let check = ModelEffect.leafEffect("check the member") { cluster in
+    let check = ModelEffect.withoutFollowUps("check the member") { cluster in
       guard cluster.hosts[host].files.member != nil else { return }
       let store = cluster.stores[store]
-      try store.memberPlan(for: own).requireListed(
+      try store.memberPlan(for: own).requireMemberListed(
         servers: store.records.list.servers.hosts(with: .controlPlane, excluding: own.name))
     }
     return (step.map { [$0] } ?? []).mapToEffects { try $0.perform($1, on: host, store) } + [check]
@@ -107,14 +111,14 @@ extension ModelCluster {
 
   // MARK: - Registration
 
-  func registrationPlan(of own: HostRecord, on host: Int, _ store: Int) -> RegistrationPlan {
-    RegistrationPlan(
+  func registrationPlan(of own: HostRecord, on host: Int, _ store: Int) -> HostRegistrationPlan {
+    HostRegistrationPlan(
       host: own, servers: hosts[host].files.servers, list: stores[store].records.list,
-      history: history(of: host, adding: store))
+      history: updatedHostHistory(of: host, adding: store))
   }
 
   /// Throws `HostList.Refusal` if the host must not run.
-  mutating func perform(_ step: RegistrationPlan.Step, on host: Int, _ store: Int) throws
+  mutating func perform(_ step: HostRegistrationPlan.Step, on host: Int, _ store: Int) throws
     -> [ModelEffect]
   {
     switch step {
@@ -128,7 +132,8 @@ extension ModelCluster {
     case .announce:
       let list = stores[store].records.list
       put(
-        try RegistrationPlan.announcedRecord(of: try localHostRecord(of: host), in: list), in: store
+        try HostRegistrationPlan.recordMarkedServing(of: try localHostRecord(of: host), in: list),
+        in: store
       )
     case .update, .requestUpdate: checkInvariant(false, "the record of \(hosts[host].name) changed")
     case .reject(let rejection): throw rejection
@@ -138,7 +143,9 @@ extension ModelCluster {
 
   mutating func register(_ record: HostRecord, on host: Int, in store: Int) throws {
     let list = stores[store].records.list
-    put(try history(of: host, adding: store).hostRecord(registering: record, in: list), in: store)
+    put(
+      try updatedHostHistory(of: host, adding: store).hostRecord(registering: record, in: list),
+      in: store)
   }
 
   /// Returns true if the host's removal is recorded on the host itself, or on the first control

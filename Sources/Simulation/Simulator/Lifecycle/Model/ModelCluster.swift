@@ -59,7 +59,7 @@ struct ModelCluster {
   }
 
   /// Returns a copy of the host's history, updated with the host records of a store.
-  func history(of host: Int, adding store: Int) -> HostHistory {
+  func updatedHostHistory(of host: Int, adding store: Int) -> HostMembershipHistory {
     var history = hosts[host].files.history
     history.record(stores[store].records)
     return history
@@ -173,7 +173,9 @@ struct ModelCluster {
   mutating func addStore(_ store: ModelClusterStore, on host: HostRecord) -> ModelHost.MemberData {
     var store = store
     let (id, own) = (UInt64(nextID()), store.memberPlan(for: host))
-    store.members = [MemberPlan.MemberEntry(id: id, name: own.name, peerURLs: [own.peerURL])]
+    store.members = [
+      StoreMemberJoinPlan.MemberEntry(id: id, name: own.name, peerURLs: [own.peerURL])
+    ]
     stores.append(store)
     return ModelHost.MemberData(store: stores.count - 1, id: id)
   }

@@ -4,7 +4,7 @@ import ClusterCore
 /// A store, modeled as a single linearizable value. Replication is tested separately, by the
 /// `store` scenario.
 struct ModelClusterStore {
-  var members: [MemberPlan.MemberEntry] = []
+  var members: [StoreMemberJoinPlan.MemberEntry] = []
   private(set) var records = HostRecords()
   var caBundle: ModelCABundle? { didSet { revision += 1 } }
   /// The value that a user has written last.
@@ -13,15 +13,16 @@ struct ModelClusterStore {
   private(set) var revision = 1
 
   /// The voting members. A new member votes only after it has started, which sets its name.
-  var voters: [MemberPlan.MemberEntry] { members.filter { !$0.name.isEmpty } }
+  var voters: [StoreMemberJoinPlan.MemberEntry] { members.filter { !$0.name.isEmpty } }
 
   mutating func commit(_ writes: [HostRecords.Write]) {
     for write in writes { records.apply(write) }
     revision += 1
   }
 
-  func memberPlan(for host: HostRecord) -> MemberPlan {
-    MemberPlan(name: host.name + "-store", peerURL: "\(host.address.bits)", members: members)
+  func memberPlan(for host: HostRecord) -> StoreMemberJoinPlan {
+    StoreMemberJoinPlan(
+      name: host.name + "-store", peerURL: "\(host.address.bits)", members: members)
   }
 }
 

@@ -11,7 +11,8 @@ struct ModelEffect {
     (self.step, self.run) = (step, run)
   }
 
-  static func leafEffect(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self
+  static func withoutFollowUps(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void)
+    -> Self
   {
     Self(step) { cluster in
       try body(&cluster)

@@ -28,13 +28,13 @@ struct ModelHost {
     var plan: HostRecord?
     var joinSecret: Int?
     var servers = HostList()
-    var history = HostHistory()
+    var history = HostMembershipHistory()
     var caBundle: ModelCABundle?
     var certificate: ModelCertificate?
     var member: MemberData?
     var memberDraft: MemberData?
     var journal: RestoreJournal?
-    var replacedServers = ReplacedServers()
+    var replacedServers = PreRestoreServers()
     var conflict = RestoreConflict()
     var tableVersion = 1
     var previousVersion: Int?
@@ -64,7 +64,7 @@ struct ModelHost {
     var revision = 0
     var savedServers: HostList?
     var savedCABundle: ModelCABundle?
-    var rotationHosts = RotationPlan.ReportingHosts()
+    var rotationHosts = CARotationPlan.HostRotationProgress()
   }
 
   /// The response to a request to join or to renew.

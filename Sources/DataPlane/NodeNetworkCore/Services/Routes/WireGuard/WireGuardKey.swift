@@ -29,7 +29,7 @@ public struct WireGuardKey: Hashable, Sendable, CustomStringConvertible {
     key.hasPrefix(prefix) ? key.dropFirst(prefix.count).text : nil
   }
 
-  /// Returns the keys in the Node annotations of a `TableFile`, by node name.
+  /// Returns the keys in the Node annotations of a `ServiceTableFile`, by node name.
   public static func keysByNode(inTable text: Bytes) throws -> [String: WireGuardKey] {
     // Most files have no keys, and a large file is expensive to parse again.
     guard text.array.contains(annotation.utf8) else { return [:] }

@@ -53,7 +53,7 @@ struct AutoscalerScenario: WorkloadScenario {
     }
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let (desired, pods) = (replicas(in: view), view.objects(.pod))
     let counts =
@@ -91,7 +91,7 @@ struct AutoscalerScenario: WorkloadScenario {
     .edit(key, as: AnyKind.Object.self) { $0.metadata.annotations = StringMap(["load": usage]) }
   }
 
-  private static func podLoadUpdateStep(_ context: inout UserAction.Context) -> Step? {
+  private static func podLoadUpdateStep(_ context: inout UserAction.Context) -> WriteStep? {
     guard let load = context.view[key]?.meta.annotations["load"],
       let pod = context.randomPod(where: {
         $0.pod?.isReady == true && $0.meta.annotations[HollowNode.usageAnnotation] != load
@@ -99,6 +99,6 @@ struct AutoscalerScenario: WorkloadScenario {
     else { return nil }
     var changed = CoreV1.Pod(pod)
     changed.metadata.annotations[HollowNode.usageAnnotation] = load
-    return Step([.update(from: pod, to: changed.json)])
+    return WriteStep([.update(from: pod, to: changed.json)])
   }
 }

@@ -21,7 +21,7 @@ struct ScalingChecker: HistoryChecker {
   /// Status times have one-second precision, and process clocks differ by up to half a second.
   private static let slackSeconds: Int64 = 2
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),
       let old = change.old?.specReplicas, let new = change.new?.specReplicas, old != new
     else { return nil }

@@ -10,7 +10,7 @@ import ReconcilerKit
 struct CertificateChecker: HistoryChecker {
   static let name = "certificate"
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.kind == .certificateSigningRequest }),
       let stored = change.old
     else { return nil }

@@ -40,10 +40,13 @@ struct CertificateScenario: WorkloadScenario {
       SigningReconciler(signers: signers), NodeCertificateApprover(), SigningRequestCleaner(),
     ]
     var sequences = [
-      [Self.createRequest("approved", .client), Self.addDecision("approved", .approved)],
-      [Self.createRequest("denied", .client), Self.addDecision("denied", .denied)],
-      [Self.createRequest("old", .client), Self.addDecision("old", .approved, secondsAgo: 3590)],
-      [Self.createRequest("unfit", .nodeServing), Self.addDecision("unfit", .approved)],
+      [Self.createRequest("approved", .client), Self.addDecisionAction("approved", .approved)],
+      [Self.createRequest("denied", .client), Self.addDecisionAction("denied", .denied)],
+      [
+        Self.createRequest("old", .client),
+        Self.addDecisionAction("old", .approved, secondsAgo: 3590),
+      ],
+      [Self.createRequest("unfit", .nodeServing), Self.addDecisionAction("unfit", .approved)],
       [
         Self.createRequest("foreign", .nodeClient, by: "n2"),
         Self.createRequest("renewal", .nodeClient),
@@ -56,7 +59,7 @@ struct CertificateScenario: WorkloadScenario {
     }
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let found = cluster.view.objects(.certificateSigningRequest).map { stored in
       let request = SigningRequest(stored.json)
       let fields = [stored.meta.name] + request.conditions.map(\.type)
@@ -80,7 +83,7 @@ struct CertificateScenario: WorkloadScenario {
     return .create(ObjectKey(.certificateSigningRequest, name: name), ["spec": spec])
   }
 
-  private static func addDecision(
+  private static func addDecisionAction(
     _ name: String, _ decision: SigningRequest.Decision, secondsAgo: Int64 = 0
   ) -> UserAction {
     UserAction("decide about \(name)") { context in
@@ -94,7 +97,7 @@ struct CertificateScenario: WorkloadScenario {
       ]
       var object = old.json
       object["status"] = ["conditions": [condition]]
-      return .write(Step([.updateSubresource(from: old, to: object, .approval)]))
+      return .write(WriteStep([.updateSubresource(from: old, to: object, .approval)]))
     }
   }
 

@@ -12,7 +12,7 @@ struct CanaryChecker: HistoryChecker {
   /// For each ReplicaSet, when its first pod became ready.
   private var firstReady: [String: WallTime] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     let view = moment.view
     for pod in view.objects(.pod) where !pod.meta.isBeingDeleted {
       guard view.configMap(of: pod)?.immutable == true else {

@@ -78,7 +78,7 @@ struct CanaryScenario: WorkloadScenario {
     ]
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     Self.differences(in: cluster.view, image: "app:v4")
   }
 

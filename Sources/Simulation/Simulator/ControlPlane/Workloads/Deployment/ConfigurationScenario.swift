@@ -63,7 +63,7 @@ struct ConfigurationScenario: WorkloadScenario {
     ]
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     Self.differences(in: cluster.view)
   }
 

@@ -52,10 +52,11 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
       Duration.milliseconds($0.milliseconds - context.now.milliseconds)
     }
     return ReconcilePlan(
-      writes.compactMap { intent(for: $0, in: view) }.map { Step([$0]) }, requeueAfter: wait)
+      writes.compactMap { writeIntent(for: $0, in: view) }.map { WriteStep([$0]) },
+      requeueAfter: wait)
   }
 
-  private func intent(for write: APIWrite, in view: ClusterView) -> WriteIntent? {
+  private func writeIntent(for write: APIWrite, in view: ClusterView) -> WriteIntent? {
     // The path ends with `namespaces/<namespace>/<plural>[/<name>[/status]]`.
     let parts = Array(write.path.split(byte: "/").map(String.init).drop { $0 != "namespaces" })
     guard let collection = controller.collections.first(where: { $0.storeKind.plural == parts[2] }),

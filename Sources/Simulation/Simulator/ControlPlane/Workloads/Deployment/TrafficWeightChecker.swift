@@ -8,7 +8,7 @@ struct TrafficWeightChecker: HistoryChecker {
   static let name = "weights"
   let service: ObjectKey
 
-  func check(_ moment: ObservedRevision) -> String? {
+  func findViolation(_ moment: ObservedRevision) -> String? {
     let annotation = moment.view[service]?.meta.annotations[TrafficWeights.annotation]
     let weights = annotation.flatMap(TrafficWeights.init)
     for change in moment.changes where change.kind == .replicaSet {

@@ -17,7 +17,7 @@ struct DisruptionChecker: HistoryChecker {
     return conditions.contains { $0.reason == "EvictionByEvictionAPI" }
   }
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     let healthy = moment.view.objects(.pod).count(where: \.isAvailable)
     let status = moment.view.objects(.podDisruptionBudget).first.map {
       PolicyV1.PodDisruptionBudget($0).status

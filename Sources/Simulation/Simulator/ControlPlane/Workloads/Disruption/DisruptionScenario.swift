@@ -50,7 +50,7 @@ struct DisruptionScenario: WorkloadScenario {
     }
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let desired = web.replicas == 3 ? 2 : rule.ofFour
     let expected = [
       "expectedPods=\(web.replicas)", "currentHealthy=\(web.replicas)", "desiredHealthy=\(desired)",
@@ -85,7 +85,7 @@ struct DisruptionScenario: WorkloadScenario {
   }
 
   private static func evictionDecision(of pod: StoredObject, _ context: UserAction.Context)
-    -> UserAction.Decision
+    -> UserAction.NextStep
   {
     (try? .write(VoluntaryEviction.step(evicting: pod, in: context.view, at: context.cluster.now)))
       ?? .wait

@@ -37,7 +37,7 @@ struct CronJobScenario: WorkloadScenario {
     }
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     let unconverged = view.objects(.cronJob).filter { cronJob in
       let finalConditions = view.dependents(of: cronJob.meta.uid).map {
@@ -70,7 +70,7 @@ struct CronJobScenario: WorkloadScenario {
       guard old.lastScheduleTime == nil else { return .done }
       var object = old.json
       object["status"] = ["lastScheduleTime": "2020-01-01T00:00:00Z"]
-      return .write(Step([.updateStatus(from: old, to: object)]))
+      return .write(WriteStep([.updateStatus(from: old, to: object)]))
     }
   }
 }
@@ -82,7 +82,7 @@ private struct CronStartChecker: HistoryChecker {
   /// The last scheduled time, by CronJob UID.
   private var lastStarts: [String: WallTime] = [:]
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard let job = moment.changes.first(where: { $0.kind == .job })?.created else { return nil }
     let name = job.meta.name
     guard let owner = moment.view.object(uid: job.meta.controller?.uid ?? ""),

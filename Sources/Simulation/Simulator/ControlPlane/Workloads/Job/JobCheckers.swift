@@ -7,11 +7,11 @@ import ReconcilerKit
 struct JobParallelismChecker: HistoryChecker {
   static let name = "job parallelism"
 
-  func check(_ moment: ObservedRevision) -> String? {
+  func findViolation(_ moment: ObservedRevision) -> String? {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), case let spec = BatchV1.Job(job).spec,
-      spec.suspend != true, job.trueJobCondition("FailureTarget") == nil,
-      job.trueJobCondition("SuccessCriteriaMet") == nil
+      spec.suspend != true, job.jobConditionIfTrue("FailureTarget") == nil,
+      job.jobConditionIfTrue("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec.podReplacementPolicy == "Failed"
     let activePods = moment.view.dependents(of: job.meta.uid).filter {
@@ -42,7 +42,7 @@ struct JobCountChecker: HistoryChecker {
     var succeededIndexes = JobIndexes()
   }
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if change.kind == .pod, let old = change.old, let job = moment.view.job(of: old) {
         recordPodChange(from: old, to: change.new, of: job)
@@ -64,7 +64,8 @@ struct JobCountChecker: HistoryChecker {
     guard !old.meta.finalizers.isEmpty, new?.meta.finalizers.isEmpty ?? true else { return }
     if old.pod?.phase == .succeeded {
       tally.succeeded += 1
-    } else if !old.mayRun || old.meta.isBeingDeleted || job.trueJobCondition("FailureTarget") != nil
+    } else if !old.mayRun || old.meta.isBeingDeleted
+      || job.jobConditionIfTrue("FailureTarget") != nil
     {
       tally.failed += 1
     }
@@ -95,9 +96,11 @@ struct JobCountChecker: HistoryChecker {
 
 /// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
-  var finalJobCondition: Condition? { trueJobCondition("Complete") ?? trueJobCondition("Failed") }
+  var finalJobCondition: Condition? {
+    jobConditionIfTrue("Complete") ?? jobConditionIfTrue("Failed")
+  }
 
-  fileprivate func trueJobCondition(_ type: String) -> Condition? {
+  fileprivate func jobConditionIfTrue(_ type: String) -> Condition? {
     BatchV1.Job(self).status.conditions.first { $0.type == type && $0.status == "True" }
   }
 

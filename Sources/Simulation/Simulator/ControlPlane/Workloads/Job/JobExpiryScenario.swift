@@ -34,7 +34,7 @@ struct JobExpiryScenario: WorkloadScenario {
     actions += [.sleep(for: .seconds(seconds)), extendTTL]
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     (cluster.view.objects(.job) + cluster.view.objects(.pod)).map { "\($0.meta.name) is left" }
   }
 }
@@ -43,7 +43,7 @@ struct JobExpiryScenario: WorkloadScenario {
 private struct JobExpiryChecker: HistoryChecker {
   static let name = "time to live"
 
-  func check(_ moment: ObservedRevision) -> String? {
+  func findViolation(_ moment: ObservedRevision) -> String? {
     guard let job = moment.changes.first(where: { $0.kind == .job && $0.isDeletion })?.old else {
       return nil
     }

@@ -34,10 +34,10 @@ struct JobScenario: WorkloadScenario {
       .create(Self.indexed, ["spec": spec.value]),
     ]
     for _ in 0..<plan.actionCount / 2 { actions += Self.randomDisruption(&random) }
-    addThirdJob(&random)
+    addFailingOrEndlessJob(&random)
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let found = cluster.view.objects(.job).map {
       "\($0.meta.name) \($0.finalJobCondition?.type ?? "unfinished")"
     }
@@ -72,7 +72,7 @@ struct JobScenario: WorkloadScenario {
     }
   }
 
-  private mutating func addThirdJob(_ random: inout PRNG) {
+  private mutating func addFailingOrEndlessJob(_ random: inout PRNG) {
     let endless = Self.template(app: "third", restartPolicy: "Never")
     let failing = Self.template(
       app: "third", restartPolicy: random.oneIn(2) ? "Never" : "OnFailure",

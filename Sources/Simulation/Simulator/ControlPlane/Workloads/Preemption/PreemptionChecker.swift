@@ -16,16 +16,16 @@ struct PreemptionChecker: HistoryChecker {
       && conditions.contains { $0.reason == "PreemptionByScheduler" }
   }
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.kind == .pod }), let pod = change.new else {
       return nil
     }
     let node = pod.pod?.node ?? ""
     if Self.isPreemption(change), let victim = change.old {
-      return check(victim: victim, on: node, moment.view)
+      return checkPreemption(victim: victim, on: node, moment.view)
     }
     if !node.isEmpty, change.old?.pod?.node.isEmpty == true {
-      return checkBind(to: node, moment.view)
+      return checkPodBinding(to: node, moment.view)
     }
     guard let nominated = Self.nominatedNode(of: pod),
       nominated != change.old.flatMap(Self.nominatedNode)
@@ -34,7 +34,8 @@ struct PreemptionChecker: HistoryChecker {
     return nil
   }
 
-  private mutating func check(victim: StoredObject, on node: String, _ view: ClusterView) -> String?
+  private mutating func checkPreemption(victim: StoredObject, on node: String, _ view: ClusterView)
+    -> String?
   {
     let name = victim.meta.name
     let preemptors = view.pods(onNode: "").filter {
@@ -51,7 +52,7 @@ struct PreemptionChecker: HistoryChecker {
     return "\(name) is preempted, which leaves \(healthy) healthy pods of \(minAvailable)"
   }
 
-  private func checkBind(to node: String, _ view: ClusterView) -> String? {
+  private func checkPodBinding(to node: String, _ view: ClusterView) -> String? {
     let roles = view.pods(onNode: node).filter { $0.pod?.isTerminal == false }.map(Role.init)
     if roles.count > PreemptionScenario.podsPerNode { return "\(node) has \(roles.count) pods" }
     return roles.contains(.loner) && roles.contains(.batch)

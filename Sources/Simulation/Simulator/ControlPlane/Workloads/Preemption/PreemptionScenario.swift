@@ -60,7 +60,7 @@ struct PreemptionScenario: WorkloadScenario {
 
   /// At the end, every node is full, and the only low-priority pods on nodes are those that the
   /// budget protects.
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let pods = cluster.view.objects(.pod)
     var differences = pods.filter { !CoreV1.Pod($0).status.nominatedNodeName.isEmpty }
       .filter { $0.pod?.node.isEmpty == true }.map { "\($0.meta.name) is still nominated" }

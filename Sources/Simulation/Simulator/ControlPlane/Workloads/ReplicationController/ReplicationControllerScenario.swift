@@ -37,7 +37,7 @@ struct ReplicationControllerScenario: WorkloadScenario {
     .create(key, ["spec": ["replicas": .number(replicas), "template": template(app: "web").value]])
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     guard let owner = cluster.view[Self.key] else { return ["web is missing"] }
     let pods = cluster.view.objects(.pod).map {
       $0.meta.controller?.uid == owner.meta.uid && $0.isAvailable ? "a ready pod" : $0.meta.name
@@ -53,7 +53,7 @@ struct ReplicationControllerScenario: WorkloadScenario {
 private struct ReplicaCountChecker: HistoryChecker {
   static let name = "replica-count"
 
-  func check(_ moment: ObservedRevision) -> String? {
+  func findViolation(_ moment: ObservedRevision) -> String? {
     for pod in moment.changes.filter({ $0.kind == .pod }).compactMap(\.created) {
       let uid = pod.meta.controller?.uid ?? ""
       let desired = moment.view.object(uid: uid)?.specReplicas ?? 0

@@ -12,7 +12,7 @@ struct DaemonSetPodChecker: HistoryChecker {
   /// The nodes whose pod the update deleted and that have had no ready pod since.
   var unavailableNodes: Set<String> = []
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     // A tainted node gets no new pod, so the update does not wait for that node.
     unavailableNodes = unavailableNodes.filter {
       moment.view[ObjectKey(.node, name: $0)]?.node?.taints.isEmpty == true

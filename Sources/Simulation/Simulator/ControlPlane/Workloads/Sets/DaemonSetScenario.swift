@@ -17,7 +17,7 @@ struct DaemonSetScenario: RollingUpdateScenario {
   private let lastNodes: [String]
 
   var reconcilers: [any Reconciler] {
-    ReconcilerTable.controllerManagerReconcilers().filter { $0.name == Self.name }
+    BuiltInReconcilers.controllerManagerReconcilers().filter { $0.name == Self.name }
   }
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
@@ -48,13 +48,13 @@ struct DaemonSetScenario: RollingUpdateScenario {
       guard let pod = context.randomPod(where: { $0.pod?.requirements.pinnedNode == node }) else {
         return .done
       }
-      return .write(Step([.delete(pod, DeleteOptions())]))
+      return .write(WriteStep([.delete(pod, DeleteOptions())]))
     }
     deletePods.isRepeated = true
     return [addTaint, deletePods]
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let counters = ["desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable"]
     let misscheduled = cluster.view[Self.key]?.json["status"]?["numberMisscheduled"]
     return EndStateDescription.differences(

@@ -13,7 +13,7 @@ struct StatefulSetOrderChecker: HistoryChecker {
   /// The ordinals whose pod an update deleted and that have not been ready since.
   var unavailableOrdinals: Set<Int64> = []
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     guard let set = moment.view[StatefulSetScenario.key] else { return nil }
     let spec = AppsV1.StatefulSet(set).spec
     let start = spec.ordinals?.start ?? 0

@@ -24,7 +24,7 @@ struct StatefulSetScenario: RollingUpdateScenario {
   ]
 
   var reconcilers: [any Reconciler] {
-    ReconcilerTable.controllerManagerReconcilers().filter { $0.name == Self.name }
+    BuiltInReconcilers.controllerManagerReconcilers().filter { $0.name == Self.name }
       + [LocalStorageClassReconciler(), VolumeBinder(), LocalProvisioner(), StorageProtection()]
   }
 
@@ -68,7 +68,7 @@ struct StatefulSetScenario: RollingUpdateScenario {
     plan.convergenceTimeout = .seconds(600)
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let counters = ["replicas", "availableReplicas", "currentReplicas", "updatedReplicas"]
     let expectedClaims = lastClaims.map { "data-db-\($0)" }
     // A claim stays, without an owner, if its pod happened to be absent when the set shrank.

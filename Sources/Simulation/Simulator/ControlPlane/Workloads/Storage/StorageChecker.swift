@@ -9,7 +9,7 @@ struct StorageChecker: HistoryChecker {
   /// The volumes whose policy was Retain when they were last seen.
   private var retained: Set<String> = []
 
-  mutating func check(_ moment: ObservedRevision) -> String? {
+  mutating func findViolation(_ moment: ObservedRevision) -> String? {
     for change in moment.changes where change.kind == .persistentVolume {
       guard let volume = change.new else { continue }
       retained.remove(volume.meta.name)

@@ -60,7 +60,7 @@ struct StorageScenario: WorkloadScenario {
     actions += [.deleteAnyPod(), binding] + changes
   }
 
-  func differences(in cluster: SimulatedControlPlane) -> [String] {
+  func endStateDifferences(in cluster: SimulatedControlPlane) -> [String] {
     let view = cluster.view
     func objectSummaries(_ kind: Kind, sizeIn member: String) -> [String] {
       view.objects(kind).map {

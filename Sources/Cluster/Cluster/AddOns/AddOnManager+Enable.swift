@@ -1,0 +1,96 @@
+import AddOnBundles
+import CommandKit
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension AddOnManager {
+  /// Reconciles the add-on with this version and the settings, and waits until it is healthy. Safe
+  /// to interrupt and repeat.
+  public func enable(assigning assignments: [String]) async throws {
+    let programs = try host.programsToPack()
+    _ = try addOn.userSettings(after: assignments, earlier: [:])
+    for other in try addOn.prerequisites.map(makeManager) where try await !other.isEnabled() {
+      try await other.enable(assigning: [])
+    }
+    let lock = try await acquireLock()
+    try requireSameSupervisorExecutable()
+    let existingRecord = try await readRecordForUpdate()
+    var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
+    var installation = try host.readInstallation() ?? host.newInstallation()
+    installation.choices = try addOn.userSettings(after: assignments, earlier: record.choices)
+    var context = host.makeContext(installation)
+    // Compute the changes before building the image, so that a rejection leaves nothing to clean
+    // up.
+    var changes = try await makeEnablePlan(to: addOn.bundle(context), from: record)
+    record.recordStart(changes, on: hostName)
+    try await objects.save(record, isNew: existingRecord == nil)
+
+    if !programs.isEmpty {
+      try host.buildImage(of: programs, into: &context.image)
+      steps.printStep(
+        "image", "\(context.image.name), built from \(programs.joined(separator: ", "))")
+      changes = try await self.makeEnablePlan(to: addOn.bundle(context), from: record)
+    }
+    let bundle = addOn.bundle(context)
+    try host.install(installation, bundle: bundle)
+    try await ReservedHostPorts.publish(
+      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+    _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
+    let retained = try await applyChanges(changes)
+    try startOrStopProcess(of: bundle)
+    record.recordCompletion(changes, keeping: retained, choices: installation.choices)
+    try await objects.save(record)
+    try lock.unlock()
+
+    try await awaitHealth(of: record)
+    if let (service, port) = bundle.service { try await awaitService(service, port: port) }
+    steps.printStep(addOn.name, "version \(addOn.version) is enabled and healthy")
+    if !bundle.hints.isEmpty { steps.printHeading(bundle.hints.joined(separator: "\n")) }
+  }
+
+  /// Throws if the supervisor runs a different program, because an older one would not renew the
+  /// add-on's certificates.
+  private func requireSameSupervisorExecutable() throws {
+    let supervisor = try ProcessCommandLine(try ClusterProcesses(directory: directory).supervisor())
+    guard try supervisor?.isRunningExecutable(try Machine.executablePath()) == true else {
+      throw CommandError(
+        "this keelson binary differs from the binary that the cluster is running",
+        advice: "run 'keelson upgrade apply' to switch the cluster to this binary, then try again")
+    }
+  }
+
+  private func makeEnablePlan(to bundle: AddOnBundle, from record: AddOnRecord) async throws
+    -> AddOnEnablePlan
+  {
+    var live: [APIObjectReference: JSONValue] = [:]
+    for address in bundle.addresses { live[address] = try await objects.api.get(address.path) }
+    return try AddOnEnablePlan(addOn, bundle: bundle, record: record, live: live)
+  }
+
+  /// Applies the changes and returns the obsolete objects that could not be deleted.
+  private func applyChanges(_ changes: AddOnEnablePlan) async throws -> [APIObjectReference] {
+    for address in changes.reused {
+      steps.printStep("found", "\(address) already exists and is not managed by the add-on")
+    }
+    for (address, object) in changes.applied {
+      try await objects.apply(object, at: address)
+      // Later objects may depend on this one, for example if it defines their kind.
+      if address.holdsObjects { try await awaitHealth(of: address) }
+    }
+    let retained = try await objects.deleteObjects(changes.pruned, purges: false)
+    let prunedCount = changes.pruned.count - retained.count
+    steps.printStep("objects", "\(changes.applied.count) applied, \(prunedCount) pruned")
+    printRetainedObjects(retained)
+    return retained.map(\.address)
+  }
+
+  private func startOrStopProcess(of bundle: AddOnBundle) throws {
+    guard bundle.process != nil else { return try processes.stopProcess(host.processName) }
+    try processes.updateProcessTable()
+    try processes.stopOutdatedProcesses()
+    steps.printStep(
+      "process", "\(host.processName), logging to \(directory.logFile(of: host.processName))")
+  }
+}

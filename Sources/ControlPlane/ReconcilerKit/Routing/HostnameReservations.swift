@@ -1,0 +1,41 @@
+import Base
+public import NetworkModel
+import Objects
+
+/// The host names that administrators have reserved with an annotation on Namespaces.
+public struct HostnameReservations {
+  /// The namespaces that may use each name or wildcard.
+  private var namespaces: [String: [String]] = [:]
+
+  public static let annotation = "keelson.dev/hosts"
+
+  public init(in view: ClusterView) {
+    for namespace in view.members(of: .namespacesReservingHosts) {
+      // Every character that a host name cannot have is a separator, so any list syntax works.
+      let entries = (namespace.meta.annotations[Self.annotation] ?? "").lowercased()
+        .split { !$0.isLetter && !$0.isNumber && !"*.-".contains($0) }
+      for entry in entries {
+        let host = entry == "*" ? "" : entry.removingSuffix(".") ?? String(entry)
+        namespaces[host, default: []].append(namespace.meta.name)
+      }
+    }
+  }
+
+  /// Returns the reason why none of the namespaces may use a name or wildcard, or nil if one may.
+  public func conflictMessage(to host: String, in candidates: [String]) -> String? {
+    guard
+      let owners = HostPatternSet.patterns(matching: host).lazy.compactMap({ namespaces[$0] })
+        .first,
+      !owners.contains(where: candidates.contains)
+    else { return nil }
+    return "the host \(host.isEmpty ? "*" : host) is reserved for the namespace \(owners[0]); "
+      + "ask an administrator to add it to the annotation \(Self.annotation) of this namespace"
+  }
+
+  /// Returns the hosts that one of the namespaces may use.
+  public func allowedHostScope(of candidates: [String]) -> HostPatternSet {
+    var scope = HostPatternSet()
+    scope.entries = namespaces.mapValues { $0.contains(where: candidates.contains) }
+    return scope
+  }
+}

@@ -1,0 +1,43 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// Checks whether an `auth-url` may name a Service in another namespace. haproxy connects from the
+/// node, which NetworkPolicies cannot block, so a Service in a namespace with ingress
+/// NetworkPolicies must allow this with an annotation.
+enum CrossNamespaceAuthURLPolicy {
+  /// A Service annotation with the namespaces whose Ingresses may use it, or `*`.
+  private static let annotation = "keelson.dev/allow-auth-url-from"
+
+  static func checkAccess(_ service: ObjectKey, from namespace: String, in view: ClusterView)
+    throws(IngressProblem)
+  {
+    guard service.namespace != namespace,
+      view.objects(.networkPolicy, in: service.namespace).contains(where: hasIngressPolicyType)
+    else { return }
+    let allowed = (view[service]?.meta.annotations[annotation] ?? "").split(byte: ",")
+    guard !allowed.contains(where: { $0.trimmed == namespace || $0.trimmed == "*" }) else { return }
+    throw IngressProblem(
+      .notServed,
+      "auth-url names service/\(service.name) in the namespace \(service.namespace), which has "
+        + "NetworkPolicies; its owner must add \(namespace) to the Service's annotation \(annotation)"
+    )
+  }
+
+  /// Returns the Ingresses for which a change of a NetworkPolicy may change the result.
+  static func ingresses(affectedBy old: StoredObject?, _ new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    guard old.map(hasIngressPolicyType) != new.map(hasIngressPolicyType),
+      let namespace = (new ?? old)?.meta.namespace
+    else { return [] }
+    let users = view.members(of: .ingresses(referencing: ObjectKey(.namespace, name: namespace)))
+    return users.map { .key($0.key) }
+  }
+
+  private static func hasIngressPolicyType(_ policy: StoredObject) -> Bool {
+    policy.json["spec"]?["policyTypes"]?.array?.contains("Ingress") ?? true
+  }
+}

@@ -1,0 +1,62 @@
+import JSON
+import NetworkModel
+import ObjectRules
+import Objects
+import ReconcilerKit
+
+/// Determines which nodes should serve an Ingress, which of them do, and any faults.
+struct IngressNodeAssignment {
+  /// Nil for an Ingress that Keelson does not serve.
+  private(set) var record: IngressRecord?
+  private(set) var records: [String: IngressRecord] = [:]
+  /// The addresses of the nodes that currently serve the Ingress.
+  private(set) var addresses: [String] = []
+  private(set) var faults: [IngressProblem] = []
+
+  private static let faultsMax = 10
+
+  init(_ ingress: StoredObject, in view: ClusterView) {
+    guard let ingressClass = IngressClasses.findClass(for: ingress.json, in: view) else {
+      reportMissingClass(of: ingress, in: view)
+      return
+    }
+    guard IngressClasses.isKeelsonClass(ingressClass), let key = ingress.objectKey else { return }
+    let parsed = IngressTranslation(ingress, in: view)
+    record = parsed.record
+    if let rejectionReason = parsed.rejectionReason {
+      addFault(IngressProblem(.notServed, rejectionReason))
+    }
+    let nodes = IngressServingNodes(
+      parsed.record, named: NodeIngressRecords.recordName(of: key), of: ingressClass,
+      logsAccess: parsed.nginx.logsAccess, in: view)
+    records = nodes.records
+    for fault in nodes.faults + parsed.faults { addFault(fault) }
+    if parsed.rejectionReason == nil { addresses = nodes.addresses }
+  }
+
+  /// Reports a missing class, unless there is a sign of another controller, which may serve
+  /// Ingresses without a class.
+  private mutating func reportMissingClass(of ingress: StoredObject, in view: ClusterView) {
+    let classes = view.objects(IngressClasses.kind)
+    let isServedElsewhere = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty
+    guard !isServedElsewhere, classes.allSatisfy(IngressClasses.isKeelsonClass) else { return }
+    let cause =
+      IngressClasses.className(in: ingress.json).map { "the IngressClass \($0) does not exist" }
+      ?? "no IngressClass is the default"
+    guard IngressAnnotations(of: ingress.json).rejectionReason == nil else {
+      return addFault(
+        IngressProblem(
+          .notServed,
+          "\(cause); Keelson cannot enforce the access restrictions of this Ingress, "
+            + "so install a controller that can"))
+    }
+    let fix =
+      classes.first.map { "set ingressClassName to \($0.meta.name)" }
+      ?? "'keelson up --ingress all' creates the IngressClass \(IngressClasses.builtIn)"
+    addFault(IngressProblem(.notServed, "\(cause); \(fix)"))
+  }
+
+  private mutating func addFault(_ fault: IngressProblem) {
+    if faults.count < Self.faultsMax, !faults.contains(fault) { faults.append(fault) }
+  }
+}

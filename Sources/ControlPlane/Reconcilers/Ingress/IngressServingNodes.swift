@@ -1,0 +1,126 @@
+import Base
+import JSON
+import NetworkModel
+import ObjectRules
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// The nodes that an IngressClass or a GatewayClass selects for a record, and their reported
+/// status.
+struct IngressServingNodes {
+  private(set) var records: [String: IngressRecord] = [:]
+  /// The addresses of the nodes that serve the record, possibly in an earlier version.
+  private(set) var addresses: [String] = []
+  /// Whether those nodes have loaded the record that is stored for them.
+  private(set) var isLoaded = true
+  private(set) var faults: [IngressProblem] = []
+
+  private static let portsAnnotation = "keelson.dev/ingress-ports"
+  private static let proxiesAnnotation = "keelson.dev/proxy-protocol"
+  private static let logAnnotation = "keelson.dev/access-log"
+
+  /// `logsAccess` overrides the setting of the class.
+  init(
+    _ record: IngressRecord, named name: String, of ingressClass: StoredObject,
+    logsAccess: Bool? = nil, in view: ClusterView
+  ) {
+    var record = record
+    let annotations = ingressClass.meta.annotations
+    record.policy.logsAccess = logsAccess ?? (annotations[Self.logAnnotation] == "true")
+    let proxies = (annotations[Self.proxiesAnnotation] ?? "").split(byte: ",")
+    for text in proxies.map({ String($0.trimmed) }) {
+      if let range = IPRange(text) ?? IPAddress(text).map(IPRange.init(only:)) {
+        record.policy.trustedProxies.append(range)
+      } else {
+        let source =
+          "\(Self.proxiesAnnotation) of \(view.types.withVersionedKind(ingressClass).title)"
+        addFault(
+          .ignoredAnnotation, "\(source) must list the addresses or CIDRs of your load balancers")
+      }
+    }
+    let needsFilters = record.needsFilters
+    for node in selectNodes(of: ingressClass, for: name, in: view) {
+      let stored = view[.desiredIngress(node: node.meta.name, name: name)]
+      guard let ports = listenerPorts(of: node, stored: stored) else { continue }
+      record.ports = ports
+      records[node.meta.name] = record
+      guard let stored, node.node?.isReady == true,
+        let report = view[.actualIngress(node.meta.name)].map({ IngressReport($0.json) }),
+        report.revision >= stored.createRevision
+      else { continue }
+      if needsFilters, !report.supportsFilters {
+        addFault(
+          .notServed, "\(node.title) runs an earlier release that lacks these features; upgrade it")
+        if record.policy.restrictsAccess || !record.listeners.isEmpty { continue }
+      }
+      if report.revision < stored.modRevision { isLoaded = false }
+      applyReport(report, of: node, about: name)
+    }
+  }
+
+  static func addresses(of node: StoredObject) -> [String] {
+    let all = CoreV1.Node(node).status.addresses
+    let type = all.contains { $0.type == "ExternalIP" } ? "ExternalIP" : "InternalIP"
+    return all.filter { $0.type == type }.map(\.address)
+  }
+
+  private mutating func selectNodes(
+    of ingressClass: StoredObject, for name: String, in view: ClusterView
+  ) -> [StoredObject] {
+    func hasRecord(_ node: StoredObject) -> Bool {
+      view[.desiredIngress(node: node.meta.name, name: name)] != nil
+    }
+    let text = ingressClass.meta.annotations[IngressClasses.nodeSelector] ?? ""
+    let selector: LabelSelector
+    do throws(LabelSelectorError) {
+      selector = try LabelSelector(parsing: text)
+    } catch {
+      // A typo in the selector must not stop the Ingress from being served, or send its private
+      // keys to additional nodes.
+      let source =
+        "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
+      var detail = ""
+      if case .text(let reason) = error { detail = ": \(reason)" }
+      addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
+      return view.objects(.node).filter(hasRecord)
+    }
+    // A node keeps its record while its proxy restarts.
+    let nodes = view.objects(.node).filter {
+      selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
+    }
+    if nodes.isEmpty {
+      addFault(
+        .notServed, "no node\(text.isEmpty ? "" : " with the labels \(text)") runs 'keelson proxy'")
+    }
+    return nodes
+  }
+
+  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?)
+    -> IngressRecord.ListenPorts?
+  {
+    let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.ListenPorts())"
+    if let ports = IngressRecord.ListenPorts(text) { return ports }
+    let source = "\(Self.portsAnnotation) of \(node.title)"
+    addFault(
+      .ignoredAnnotation, "\(source) must be an HTTP port and an HTTPS port, such as 8080,8443")
+    return stored.map { IngressRecord(.object($0.json)).ports }
+  }
+
+  private mutating func applyReport(
+    _ report: IngressReport, of node: StoredObject, about name: String
+  ) {
+    if let failure = report.failure {
+      let fix =
+        failure.contains("already in use")
+        ? "; free that port, or annotate the node with \(Self.portsAnnotation)=8080,8443" : ""
+      return addFault(.notServed, "on \(node.title), \(formatAsClause(of: failure))\(fix)")
+    }
+    addresses += Self.addresses(of: node)
+    faults += report.faults[name] ?? []
+  }
+
+  private mutating func addFault(_ reason: IngressProblem.Reason, _ message: String) {
+    faults.append(IngressProblem(reason, message))
+  }
+}

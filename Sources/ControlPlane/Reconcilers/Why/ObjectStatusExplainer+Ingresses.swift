@@ -1,0 +1,70 @@
+public import Base
+import JSON
+import NetworkModel
+import ObjectRules
+public import Objects
+public import ReconcilerKit
+
+extension ObjectStatusExplainer {
+  /// Returns the prefixes of the node keys that `view` needs to explain an Ingress.
+  public static func nodeKeyPrefixes(for object: StoredObject, in view: ClusterView) -> [Bytes] {
+    guard let key = object.objectKey, key.kind == .ingress else { return [] }
+    return view.objects(.node).flatMap { node in
+      ["actual", "desired/ingress"].map { Bytes("/nodes/\(node.meta.name)/\($0)/") }
+    }
+  }
+
+  func explain(ingress: StoredObject) -> Explanation {
+    if isPartial { return explainReportedState(of: ingress) }
+    let placement = IngressNodeAssignment(ingress, in: view)
+    let isServed = !placement.addresses.isEmpty
+    let state = "\(ingress.title) is \(isServed ? "only partly served" : "not served")"
+    if let fault = placement.faults.first(where: { $0.reason != .ignoredAnnotation }) {
+      var explanation = Explanation(state, formatAsClause(of: fault.message))
+      explanation.notes = placement.faults.map(\.message)
+      return explanation
+    }
+    guard let record = placement.record else {
+      return Explanation(
+        "\(ingress.title) is not handled by Keelson",
+        "it has no IngressClass with the controller \(IngressClasses.controller)")
+    }
+    let hint = placement.faults.first.map { formatAsClause(of: $0.message) }
+    guard isServed else {
+      let nodeCause = placement.records.keys.sorted().compactMap(explainProblem(ofNode:)).first
+      let wait = Explanation("'keelson proxy' has not loaded it on any node yet", suggestion: hint)
+      return (explainMissingLeader(of: "ingress") ?? nodeCause ?? wait).prependingEffect(state)
+    }
+    let services = record.backends.map(\.service).compactMap {
+      view[ObjectKey(.service, namespace: $0.namespace, name: $0.name)]
+    }
+    if let empty = services.first(where: { readyEndpointCount(of: $0) == 0 }) {
+      return explain(service: empty).prependingEffect("\(ingress.title) returns 503")
+    }
+    return Explanation(
+      "\(ingress.title) is served at \(formatList(placement.addresses))", suggestion: hint)
+  }
+
+  /// Uses the status and the events, for a user who may not read the classes and the nodes.
+  private func explainReportedState(of object: StoredObject) -> Explanation {
+    let (ingress, warning) = (NetworkingV1.Ingress(object), newestWarningMessage(about: object))
+    let addresses = ingress.status.loadBalancer.ingress.map { $0.ip.isEmpty ? $0.hostname : $0.ip }
+    guard !addresses.isEmpty else {
+      return Explanation(
+        "\(object.title) is not served", warning ?? "no controller has given it an address",
+        suggestion: warning == nil ? "ask an administrator to check its IngressClass" : nil)
+    }
+    let paths = ingress.spec.rules.flatMap { $0.http?.paths ?? [] }
+    for backend in paths.map(\.backend) + [ingress.spec.defaultBackend].compactMap(\.self) {
+      guard let name = backend.service?.name else { continue }
+      let effect = "\(object.title) returns 503"
+      guard let service = view[ObjectKey(.service, namespace: object.meta.namespace, name: name)]
+      else { return Explanation(effect, "service/\(name) does not exist") }
+      if readyEndpointCount(of: service) == 0 {
+        return explain(service: service).prependingEffect(effect)
+      }
+    }
+    let state = "\(object.title) is served at \(formatList(addresses))"
+    return Explanation(state + (warning.map { ", but its last warning was that \($0)" } ?? ""))
+  }
+}

@@ -1,0 +1,95 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+extension ObjectStatusExplainer {
+  func explain(pod: StoredObject) -> Explanation {
+    guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
+    if pod.meta.isBeingDeleted { return explainDeletion(of: pod) }
+    if info.phase == .succeeded { return Explanation("\(pod.title) has succeeded") }
+    if info.phase == .failed {
+      return explainFailure(of: pod).prependingEffect("\(pod.title) has failed")
+    }
+    if info.node.isEmpty {
+      return explainPending(of: pod).prependingEffect("\(pod.title) is Pending")
+    }
+    let state = info.phase == .pending ? "is Pending" : "is not ready"
+    if let cause = explainProblem(ofNode: info.node) {
+      return cause.prependingEffect("\(pod.title) \(info.isReady ? "may have stopped" : state)")
+    }
+    guard info.isReady else {
+      return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)")
+    }
+    var explanation = Explanation("\(pod.title) is ready on node/\(info.node)")
+    if !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
+    return explanation
+  }
+
+  func isServing(_ pod: StoredObject) -> Bool {
+    guard let info = pod.pod, info.isReady, pod.isActivePod else { return false }
+    guard let node = view[ObjectKey(.node, name: info.node)] else { return isPartial }
+    return !NodeLiveness.isKnownUnresponsive(node, in: view)
+  }
+
+  private func explainFailure(of pod: StoredObject) -> Explanation {
+    let status = CoreV1.Pod(pod).status
+    if let text = [status.message, status.reason].first(where: { !$0.isEmpty }) {
+      return Explanation(formatAsClause(of: text))
+    }
+    for container in ContainerStatusReport.containerReports(of: pod) {
+      guard let termination = container.terminationDescription, !container.hasSucceeded else {
+        continue
+      }
+      return Explanation("\(container.title) \(termination)", suggestion: container.suggestion)
+    }
+    return Explanation("its node reported a failure without a reason")
+  }
+
+  private func explainReadinessBlocker(to pod: StoredObject) -> Explanation {
+    let containers = ContainerStatusReport.containerReports(of: pod)
+    guard !containers.isEmpty else {
+      // The dispatcher has no leader election, so check a reconciler in the same process.
+      return explainMissingLeader(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
+        ?? Explanation("node/\(pod.pod?.node ?? "") has not reported its status yet")
+    }
+    if let cause = containers.lazy.compactMap(\.problem).first { return cause }
+    guard let unready = containers.first(where: { !$0.isReady && !$0.hasSucceeded }) else {
+      let conditions = CoreV1.Pod(pod).status.conditions
+      let gates = CoreV1.Pod(pod).spec.readinessGates.map(\.conditionType).filter {
+        !conditions.isTrue($0)
+      }
+      guard gates.isEmpty else {
+        return Explanation("its readiness gate \(formatList(gates)) is not True")
+      }
+      return Explanation("its node has not reported it as ready yet")
+    }
+    guard unready.isRunning else {
+      let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
+      // The node only reports that it cannot mount a volume. Events from other components report
+      // the cause.
+      let attachment = newestEvent(
+        about: pod, reasons: ["FailedAttachVolume", "SuccessfulAttachVolume"])
+      let volumeCause =
+        attachment?.type == "Warning"
+        ? attachment.map { formatAsClause(of: $0.message) }
+        : pod.claimKeys.compactMap { view[$0].flatMap(latestVolumeProblem) }.first
+      let step = newestEvent(about: pod, reasons: reasons)?.reason ?? "FailedMount"
+      let message =
+        (step == "FailedMount" ? volumeCause : nil) ?? unready.waitingMessage
+        ?? newestWarningMessage(about: pod, reasons: reasons)
+      return message.map { Explanation("\(unready.title) cannot be set up", $0) }
+        ?? Explanation("\(unready.title) is being created, or its image is being pulled")
+    }
+    if let message = newestWarningMessage(about: pod, reasons: ["Unhealthy"]) {
+      return Explanation("\(unready.title) is failing a probe", message)
+    }
+    if let (name, seconds) = unready.delayedProbe {
+      return Explanation(
+        "\(unready.title) is still starting",
+        "its \(name) probe waits for initialDelaySeconds (\(seconds))")
+    }
+    return Explanation(
+      "\(unready.title) \(unready.isInit ? "is still running" : "is still starting")")
+  }
+}
