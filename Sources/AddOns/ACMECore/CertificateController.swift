@@ -5,7 +5,7 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// The controller that decides when to order certificates. Its work keys are the TLS Secrets that
+/// The controller that decides when to order certificates. It reconciles the TLS Secrets that
 /// Ingresses and Gateways reference.
 public struct CertificateController: Controller {
   /// A function that returns the validity period of a PEM certificate, or nil if the certificate

@@ -5,8 +5,7 @@ public import KubeClientCore
 public struct AddOnEnablePlan: Sendable {
   /// The objects to apply, in order. They have the add-on's label.
   public private(set) var applied: [(address: APIObjectReference, object: JSONValue)] = []
-  /// The existing namespaces and definitions that the add-on did not create. They are used
-  /// unchanged.
+  /// The existing Namespaces and CRDs that the add-on did not create. They are used unchanged.
   public private(set) var reused: [APIObjectReference] = []
   /// The objects of an earlier version or of earlier settings that are no longer in the bundle.
   public let pruned: [APIObjectReference]

@@ -46,7 +46,7 @@ public enum CertificateReport: Sendable {
       let certificates = try Certificate.parseAll(inPEM: Files.read(path))
       let latest = certificates.filter { $0.isSigned(by: $0) }.max { $0.notAfter < $1.notAfter }
       return certificates.map { certificate -> JSONValue in
-        // Check an unexpired CA certificate by the dates of the newest one, because its approaching
+        // Use the dates of the newest CA certificate for any unexpired one, because an approaching
         // expiry is harmless once a replacement exists.
         let isSelfSigned = certificate.isSigned(by: certificate)
         let checked =

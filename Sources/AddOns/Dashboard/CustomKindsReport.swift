@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Serves `/page/api/definitions`: the custom kinds, for a user who may not list their definitions.
+/// Serves `/page/api/definitions`, which lists custom kinds for users who may not list CRDs.
 ///
 /// It has only the names, versions and schemas, which discovery and OpenAPI show to the same users.
 enum CustomKindsReport {

@@ -20,8 +20,8 @@ struct SessionQuota: Sendable {
   /// 480 entries in an idle cluster.
   private static let shareDivisor: Int64 = 16
 
-  /// Returns the owner identifier against which a user's entries count. Throws 429 if the quota is
-  /// exhausted.
+  /// Returns the ID of the quota owner for the user's sign-in links and sessions. Throws 429 if
+  /// that owner's quota is exhausted.
   func checkQuotaAndGetOwnerID(_ user: UserInfo) async throws -> String {
     // All service accounts of a namespace count as one owner, because a team can create any number
     // of them.

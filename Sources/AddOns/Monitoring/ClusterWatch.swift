@@ -24,7 +24,7 @@ final class ClusterWatch {
   private static let debounceDelay = Duration.milliseconds(500)
   /// The minimum interval between warnings, because all watches fail together and repeatedly.
   private static let warningInterval = Duration.seconds(60)
-  /// The maximum number of Events for one discovery. The log has all problems.
+  /// The maximum number of Events from one run of target discovery. All problems are logged.
   private static let eventsMax = 100
 
   init(_ settings: MonitorSettings, client: APIClient, loop: EventLoop, logger: Logger)

@@ -68,7 +68,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
   /// Enables a controller for the children of a cgroup. That fails if the cgroup has processes,
   /// except in the host's root cgroup, so those in a container's root cgroup are moved to a child.
   private func enableController(_ controller: String, in cgroup: String) throws(Errno) {
-    // A process can fork while the others are moved.
+    // Retry, because a process can fork while the cgroup's processes are being moved.
     var attemptsLeft = 8
     while true {
       do throws(Errno) {
@@ -89,7 +89,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
 
   /// Reads /proc/self/mountinfo, /proc/self/cgroup and the v2 root's cgroup.controllers.
   public static func discover() throws(Errno) -> CgroupHierarchy {
-    // A node has hundreds of mounts, and reading text by characters is slow.
+    // Filter the lines as bytes, because a node has hundreds of mounts and `String` is slow.
     let mounts = try Files.read("/proc/self/mountinfo").array.split(separator: UInt8(ascii: "\n"))
       .filter {
         $0.split(separator: UInt8(ascii: " ")).dropLast(2).last?.starts(with: "cgroup".utf8) == true

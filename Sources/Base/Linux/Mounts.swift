@@ -39,8 +39,8 @@ public enum Mounts {
   /// Detaches all mounts stacked at the path, and their submounts. Succeeds if there are none.
   public static func detach(_ path: String) throws(Errno) {
     while isMountPoint(path) {
-      // Otherwise, unmounting below a bind-mounted host directory would propagate to the host's
-      // mounts.
+      // Make the mount private, because unmounting below a bind-mounted host directory would
+      // otherwise propagate to the host's mounts.
       try mount("", at: path, [.makePrivate, .recursive])
       try checkErrno(unsafe clinux_unmount(path))
     }

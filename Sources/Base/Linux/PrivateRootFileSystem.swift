@@ -1,8 +1,8 @@
 public import Base
 internal import CLinux
 
-/// A root directory for the calling process that has only the system's directories and the files
-/// that are added to it. Each keeps its path. The process must have one thread.
+/// A root file system for the calling process, with only the system directories and explicitly
+/// added files, each at its host path. The process must be single-threaded.
 public struct PrivateRootFileSystem {
   /// The directory on which the root is assembled.
   private let staging: String

@@ -43,7 +43,7 @@ public enum ProcessProblemsFile {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true
     }
     guard let path else { return [] }
-    // A read can overlap with a write.
+    // Retry if decoding fails, because a read can overlap with a write.
     for _ in 0..<5 {
       if let problems = (try? Files.read(path)).flatMap(decoded) { return problems }
     }

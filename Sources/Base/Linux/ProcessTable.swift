@@ -48,7 +48,7 @@ public struct ProcessStatus: Hashable, Sendable {
   /// Parses the file's only line. The command is in parentheses and may contain any byte, so it
   /// ends at the last parenthesis.
   public static func parse(_ line: String) -> ProcessStatus? {
-    // Splitting by characters would take longer than the kernel does to write the line.
+    // Parse bytes, because splitting a `String` is slower than generating the line in the kernel.
     let bytes = line.utf8
     guard let open = bytes.firstIndex(of: UInt8(ascii: "(")),
       let close = bytes.lastIndex(of: UInt8(ascii: ")")), open < close

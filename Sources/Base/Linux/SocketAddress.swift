@@ -78,7 +78,7 @@ public struct SocketAddress: Hashable, Sendable {
       return
     }
     let (high, low) = (word(0..<8), word(8..<16))
-    // A client over IPv4 on a socket for both families (RFC 4291 section 2.5.5.2).
+    // An IPv4 client of a dual-stack socket has an IPv4-mapped address (RFC 4291 section 2.5.5.2).
     let isMapped = high == 0 && low >> 32 == 0xFFFF
     host =
       isMapped

@@ -41,9 +41,9 @@ private struct OffersBundle {
       ])
   }
 
-  /// The priority classes. A reservation has the priority of ordinary pods. A task has a higher
-  /// priority, so that no other pod gets the capacity when its reservation is deleted. Neither
-  /// preempts pods.
+  /// The PriorityClasses. A pod that reserves capacity for an offer has the default priority. A
+  /// task's pod has a higher one, so that no other pod gets that capacity when the reserving pod is
+  /// deleted. Neither class preempts pods.
   private var priorityClasses: [JSONValue] {
     [
       (OffersObjectNames.offerPriorityClass, 0),

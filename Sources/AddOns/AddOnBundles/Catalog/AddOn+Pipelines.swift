@@ -94,8 +94,8 @@ private struct PipelinesBundle {
       + RBAC.roleAndBinding(of: "pipelines", in: secret.namespace, [secretRule])
   }
 
-  /// Extends the roles `view` and `edit` to the new kinds, and lets all users read the toolbox
-  /// ConfigMap.
+  /// Extends the roles `view` and `edit` to the new kinds, and lets all users read the ConfigMap of
+  /// `BuildToolsImage`.
   private var userRBAC: [JSONValue] {
     let readRule = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
     let allUsers: JSONValue = ["kind": "Group", "name": "system:authenticated"]

@@ -67,9 +67,9 @@ enum ClusterAlerts {
       summary: "New metric samples cannot be written to disk. See: keelson help monitoring"),
   ]
 
-  /// Returns a query that uses the store members' own series, because users route alerts by their
-  /// `instance` and `job` labels. It falls back to the given findings of `keelson status`, which
-  /// cover members that cannot be scraped.
+  /// Returns the query `members`, with a fallback to the `keelson status` findings in `ids` for
+  /// store members that cannot be scraped. The members' own series are preferred, because users
+  /// route alerts by their `instance` and `job` labels.
   private static func alertExpression(_ members: String, orFinding ids: String) -> JSONValue {
     .string(#"\#(members) or on () keelson_status_finding{job="keelson-status",id=~"\#(ids)"}"#)
   }

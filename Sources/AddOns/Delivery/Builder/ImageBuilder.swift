@@ -104,8 +104,8 @@ public final class ImageBuilder {
     try file.stageIndex(named: name).map(buildStage)?.id ?? pullImage(name, platform: nil)
   }
 
-  /// Returns a copy of a base image without its `VOLUME` paths, because the stage declares volumes
-  /// only after all other steps.
+  /// Returns a copy of a base image without its `VOLUME` paths. They are declared again at the end
+  /// of the stage, because buildah discards what `RUN` writes to a volume.
   private func removingVolumes(from base: String, _ configuration: JSONValue) throws -> String {
     guard configuration["Volumes"]?.object?.isEmpty == false else { return base }
     return try cache.image(for: [base]) {

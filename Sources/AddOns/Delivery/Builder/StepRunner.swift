@@ -87,7 +87,7 @@ struct StepRunner {
     return Self.staging
   }
 
-  /// Runs the parent's `ONBUILD` instructions, which may read any file of the context.
+  /// Runs the base image's `ONBUILD` instructions, which may read any file of the build context.
   func runOnBuildTriggers(arguments: [String: String]) throws -> String {
     let flags = arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
     return try cachedImageID(flags + [context.digest(of: [""])]) {

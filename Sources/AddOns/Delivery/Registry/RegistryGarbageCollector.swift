@@ -6,9 +6,9 @@ import Linux
 
 /// Removes unused blobs while the registry is serving, without breaking pushes in progress.
 ///
-/// The docker-registry process that accepts pushes is paused while it is not changing a manifest. A
-/// blob that was reported to a client before the pause is retained. A client that checks afterwards
-/// learns that the blob is missing, and uploads it. Use this class only on the event loop's thread.
+/// The docker-registry process that accepts pushes is paused between manifest changes. Blobs that
+/// it has reported as present are retained. A client that checks for a removed blob after the pause
+/// finds it missing, and uploads it. Use this class only on the event loop's thread.
 final class RegistryGarbageCollector {
   /// On success, a summary of what was removed.
   typealias Outcome = Result<String, any Error>

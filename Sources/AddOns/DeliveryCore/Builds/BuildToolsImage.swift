@@ -22,7 +22,7 @@ public struct BuildToolsImage: Hashable, Sendable {
     "v1", "ConfigMap", namespace: namespace, name: "toolbox")
   /// The host name of the Service through which Jobs reach the registry.
   public static let gateway = "gateway.\(namespace).svc"
-  /// The label on all Jobs and pods that run this image. Its value is the task, such as `build`.
+  /// The label on all Jobs and pods that run this image. Its value is a step, such as `build`.
   public static let label = "keelson.dev/pipeline-step"
 
   public init(image: String, nodes: [String], mirror: String?, program: String?) {
@@ -32,7 +32,7 @@ public struct BuildToolsImage: Hashable, Sendable {
     self.mirror = mirror
   }
 
-  /// Returns nil if the ConfigMap's format differs from the one that this version writes.
+  /// Reads the published ConfigMap. Returns nil if its format version is not supported.
   public init?(configMap: JSONValue) {
     let data = configMap.at("data")
     guard data["format"] == "1", let image = data["image"]?.string,

@@ -14,7 +14,7 @@ public enum StepOutcome: Hashable, Sendable {
 /// The observed state of a `StepJob`.
 public struct StepJobState: Sendable {
   private let job: BatchV1.Job
-  /// The Job's newest pod, or an empty one. A Job has several pods only after a drain.
+  /// The Job's newest pod, or an empty pod. A Job has several pods only after a node drain.
   private let pod: CoreV1.Pod
 
   /// Selects the Job's newest pod from `pods`, which may include the pods of other Jobs.

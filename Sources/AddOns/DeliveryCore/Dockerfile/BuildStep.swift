@@ -7,7 +7,7 @@ public struct BuildStep: Sendable {
   public let line: Int
   /// The instruction as written, for the log.
   public let title: String
-  /// The instructions that only change the image's configuration, and that precede the action.
+  /// The preceding instructions that change only the image's configuration, such as `ENV`.
   public let settings: [String]
   public let action: Action?
 

@@ -16,7 +16,7 @@ public struct PipelineController: Controller, Sendable {
 
   public init() {}
 
-  /// Each key identifies a pipeline, or a release that no pipeline has processed yet.
+  /// Returns the keys of the affected pipelines, and of releases that have no status yet.
   public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
     -> [WorkKey]
   {

@@ -75,8 +75,8 @@ struct ReleasePlan {
       let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
       return release.isApproved
         ? .succeeded : .running(waitingFor: "waiting for approval; run: \(command)")
-    // Store the start of the stage before deploying, because the stored status is what marks older
-    // releases as superseded.
+    // Store the stage as running before deploying, because older releases become superseded only
+    // when they see that stored status.
     case .deploy: return record.phase == .pending ? .running(waitingFor: nil) : deploy()
     }
     let name = release.object.jobName(for: stage.name)

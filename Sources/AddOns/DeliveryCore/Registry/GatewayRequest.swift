@@ -11,7 +11,7 @@ public import JSON
 public struct GatewayRequest: Sendable {
   private let head: HTTP1RequestHead
 
-  /// The API server does not accept tokens for this audience.
+  /// The audience of the pods' registry tokens. The API server does not accept these tokens.
   public static let audience = "keelson.dev/registry"
 
   private static let forwardedFields: Set<Bytes> = [

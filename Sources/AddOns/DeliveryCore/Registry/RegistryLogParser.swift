@@ -4,9 +4,8 @@ import JSON
 
 /// Parses the log of one docker-registry to track its clients' requests.
 ///
-/// A server that checks passwords logs each request before it accesses the storage. Once it is
-/// paused and its log is read, every request that it has served or is about to serve is therefore
-/// known.
+/// With authentication enabled, docker-registry logs each request before it accesses the storage.
+/// While the process is paused, its log therefore shows every request that has started.
 public struct RegistryLogParser: Sendable {
   private var unfinishedLine: [UInt8] = []
   private var open: [String: Request] = [:]

@@ -5,7 +5,7 @@ import KubeClientCore
 import Linux
 
 extension ProjectClient {
-  /// Inspects the images in parallel, and returns the translation with their volumes mounted.
+  /// Inspects the images in parallel, and returns the project's objects with the images' volumes.
   func mountImageVolumes(_ volumes: ImageVolumes) async throws -> ProjectTranslation {
     let inspected = try await withThrowingTaskGroup(of: (String, InspectedImageSettings?).self) {
       group in

@@ -18,7 +18,7 @@ final class MarathonEventSubscribers {
     }
   }
 
-  /// Sends all future events of these types to the call. An empty set selects all types.
+  /// Streams all future events of these types to the client. An empty set selects all types.
   func subscribe(_ call: AddOnRequest, types: Set<String>) {
     let address = call.request.peer.host
     call.onClose = { [self] in

@@ -7,7 +7,7 @@ import Linux
 import MesosCore
 public import Transport
 
-/// Serves the Mesos scheduler API on the event loop's thread, and does the I/O for `Master`.
+/// Serves the Mesos scheduler API on the event loop's thread, and does the I/O for `MesosMaster`.
 public final class OffersServer: AddOnService {
   private let controller: APIController<MesosMaster>
   private var calls: [CallID: AddOnRequest] = [:]

@@ -6,10 +6,10 @@ public import ReconcilerKit
 
 /// Marathon's v2 API over the objects of one namespace.
 ///
-///     request -> MarathonRequestHandler -> AppTreeDraft -> Deployment (one object) -> DeploymentHistory
+///     request -> MarathonRequestHandler -> AppTreeDraft -> Deployment -> DeploymentHistory
 ///     DeploymentHistory -> AppWorkload -> pods -> AppTask -> MarathonJSONRenderer, MarathonEvent
 ///
-/// A request only stores a Marathon deployment. The controller executes it, also after a restart.
+/// A request only stores one Marathon deployment. The controller executes it, also after a restart.
 public struct MarathonController: Controller {
   public static let namespace = "marathon"
 
@@ -28,7 +28,7 @@ public struct MarathonController: Controller {
     return view.reconcile()
   }
 
-  /// Handles an API request. The response's writes must be in `cache` before the next change.
+  /// Handles an API request. `cache` must include the writes of all earlier responses.
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   ) -> MarathonResponse {

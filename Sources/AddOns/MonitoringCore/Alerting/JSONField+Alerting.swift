@@ -3,8 +3,7 @@ import JSON
 import PromQL
 
 extension JSONField {
-  /// The value as a string. In YAML, `expr: 1` and `page: true` are not strings, but are meant as
-  /// such.
+  /// The value as a string. Other YAML scalars, as in `expr: 1` or `page: true`, are converted.
   var text: String { value.string ?? (isPresent ? value.text() : "") }
   var labels: Labels { Labels(names.map { ($0, self[$0].text) }) }
 

@@ -8,8 +8,8 @@ public struct SavedAlerts: Sendable {
   private(set) var outboxes: [String: NotificationOutbox] = [:]
 
   private static let version: JSONValue = 1
-  /// How long a restored alert waits for new samples before it resolves. After a long downtime
-  /// there are no recent samples, and the alert would otherwise fire a second time.
+  /// How long a restored alert keeps firing while it waits for new samples. After a long downtime
+  /// there are no recent samples, so the alert would otherwise resolve and then fire again.
   private static let graceMilliseconds: Int64 = 120_000
 
   public init() {}

@@ -13,7 +13,7 @@ public struct NotificationTarget: Sendable {
   public let tls: ScrapeTLS
   /// The SMTP transaction for an email, or nil for an HTTP request.
   public let mail: SMTPSession?
-  /// The proxy in `httpConfig`, which replaces that of the host.
+  /// The proxy URL from `httpConfig`, which overrides the host's proxy settings.
   public let proxyURL: String?
 
   /// Returns nil for a direct connection, as for an email or a Service.
@@ -49,8 +49,8 @@ public struct NotificationTarget: Sendable {
     case failed(reason: String)
   }
 
-  /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may
-  /// be. `addresses` are all the addresses that its host name resolves to.
+  /// Returns why a webhook outside the add-on's namespace must not be called, or nil if it may be.
+  /// `addresses` are all the addresses that the webhook's host name resolves to.
   public static func rejectionReason(of addresses: [IPAddress]) -> String? {
     addresses.first { !$0.isOpenToAllNamespaces }.map {
       "\($0) is a local address of the monitoring host: "

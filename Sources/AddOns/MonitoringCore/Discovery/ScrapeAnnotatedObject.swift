@@ -4,7 +4,7 @@ import PromQL
 
 /// A pod or a Service with the annotation `prometheus.io/scrape: "true"`.
 ///
-/// Jobs and labels are named as the Helm chart of Prometheus names them, which dashboards rely on.
+/// Job and label names match those of the Prometheus Helm chart, because dashboards rely on them.
 struct ScrapeAnnotatedObject {
   let object: ClusterObject
   let role: DiscoveryRole

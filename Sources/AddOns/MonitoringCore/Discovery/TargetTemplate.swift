@@ -58,9 +58,9 @@ struct TargetTemplate {
     return url
   }
 
-  /// Checks a target's address. The monitor runs on a control plane host, and write access to one
-  /// namespace must not let a user make it connect to that host's loopback, or to an address
-  /// unrelated to the namespace's objects.
+  /// Throws unless the address belongs to the discovered endpoint or its node. Otherwise, any user
+  /// with a namespace could make the monitor connect to arbitrary addresses, including the loopback
+  /// of its control plane host.
   private static func checkAddress(_ host: String, belongsTo candidate: ScrapeCandidate)
     throws(DiscoveryError)
   {

@@ -22,8 +22,8 @@ public struct Scraper: Sendable {
     /// The number of samples that were more than an hour old, or more than ten minutes in the
     /// future.
     public fileprivate(set) var outOfBoundsCount = 0
-    /// The namespaces that exceeded their series limit in this scrape of one of the cluster's own
-    /// targets.
+    /// The namespaces that exceeded their series limit in this scrape. Only scrapes of the
+    /// cluster's own components set it.
     public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
     fileprivate var postRelabelingCount = 0

@@ -63,7 +63,7 @@ struct SeriesCache {
     entries[index].series?.namespace ?? SeriesCapacityQuota.cluster
   }
 
-  /// As in Prometheus, a series whose samples have their own timestamps gets no stale marker.
+  /// Appends a sample. As in Prometheus, series with explicit timestamps get no stale marker.
   mutating func append(
     _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
   ) -> SeriesWriter.AppendResult? {
@@ -89,7 +89,7 @@ struct SeriesCache {
 }
 
 extension SeriesHandle {
-  /// As a mutating method, this can be called on an optional handle without copying the handle.
+  /// Appends a sample. Unlike the writer's method, this does not copy an optional handle.
   fileprivate mutating func append(_ sample: Sample, to writer: inout SeriesWriter)
     -> SeriesWriter.AppendResult
   {

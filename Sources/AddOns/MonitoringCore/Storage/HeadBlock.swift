@@ -9,8 +9,8 @@ struct HeadBlock {
   private(set) var index = SeriesLabelIndex()
   /// The time range of the samples, or nil until the first sample.
   private(set) var times: ClosedRange<Int64>?
-  /// The rows, divided into pages. While a query holds a copy of the head, an append therefore
-  /// copies only one page instead of all rows.
+  /// The series, one in each row, divided into pages. While a query holds a copy of the head block,
+  /// an append therefore copies only one page instead of all rows.
   private var pages: [[SeriesRow]] = []
 
   private static let rowsPerPage = 128

@@ -1,9 +1,9 @@
-/// Divides the series capacity of a head block between namespaces and the cluster's own jobs.
+/// Divides the series capacity of a head block between namespaces and the cluster's own targets.
 ///
-/// The cluster's jobs can use all free capacity. A namespace can use at most four times the
-/// capacity that remains free, so that some always remains for others. What the cluster or a
-/// namespace used in the previous head block is reserved for it, up to an equal share for a
-/// namespace, so the order of the first scrapes does not matter.
+/// The cluster's targets can use all free capacity. A namespace can use at most four times the
+/// capacity that remains free, so that some always remains for others. Capacity that was used in
+/// the previous head block is reserved for the same owner, so that the order of the first scrapes
+/// does not matter. A namespace's reservation is limited to an equal share.
 struct SeriesCapacityQuota {
   private let capacity: Int
   private var used: [String: Int] = [:]

@@ -14,7 +14,7 @@ public struct SeriesStore: Core {
   private let limits: SeriesStorageLimits
   private var log: SeriesLogFile
   private var headStart: ClockReading?
-  /// The sealed heads and the blocks, each ordered by number.
+  /// The head blocks that wait to be written to disk. Like `blocks`, they are ordered by number.
   private var sealed: [SealedHeadBlock]
   private var blocks: [SeriesBlock]
   private var garbage: [FilePath]

@@ -2,8 +2,8 @@ public import Base
 
 /// The contents of a storage directory at startup. Files with other names are ignored.
 ///
-/// A log is never appended to after a restart. Each becomes a block, so a torn tail needs no
-/// repair.
+/// Each write-ahead log is converted to a block and never appended to again, so an incomplete last
+/// write needs no repair.
 public struct StorageRecovery {
   public private(set) var notes: [LogMessage] = []
   private(set) var blocks: [SeriesBlock] = []

@@ -93,8 +93,8 @@ extension Evaluator {
 }
 
 extension QueryExpression {
-  /// The labels that a selector matches with `=`, except those for which it has another matcher
-  /// later.
+  /// The labels for the result of `absent`: those that the selector matches with `=`, unless a
+  /// later matcher has the same label name.
   fileprivate var requiredLabels: Labels {
     var matchers: [LabelMatcher] = []
     if case .selector(let own, _) = self { matchers = own }

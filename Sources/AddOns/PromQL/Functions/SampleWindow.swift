@@ -46,7 +46,7 @@ struct SampleWindow {
   /// Extrapolates the change between the first and the last sample to the entire range.
   ///
   /// If the samples stop well before a boundary of the range, the series is assumed to extend by
-  /// half an interval. A counter that decreases has been reset to zero, and is never negative.
+  /// half an interval. A decrease of a counter is a reset. Counters are not extrapolated below 0.
   func extrapolatedChange(isCounter: Bool, per divisor: Double = 1) -> Double? {
     guard indices.count > 1 else { return nil }
     var change = last.value - first.value

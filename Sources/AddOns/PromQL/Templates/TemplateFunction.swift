@@ -12,8 +12,8 @@ struct TemplateFunction: Sendable {
   enum Implementation {
     case plain(Plain)
     case query, externalURL, urlQuery
-    /// Returns the first argument with this truth value, or else the last. Later arguments are not
-    /// evaluated.
+    /// `and` or `or`. The result is the first argument with this truth value, or else the last one.
+    /// Later arguments are not evaluated.
     case first(isTrue: Bool)
   }
 
@@ -170,8 +170,7 @@ struct TemplateFunction: Sendable {
   private static func replacing(_ pattern: String, with template: String, in text: String) throws
     -> String
   {
-    // Every character may match, so the product of both lengths is an upper bound on the result
-    // size.
+    // Every character may match, so the product of both lengths bounds the result size.
     guard template.utf8.count * text.utf8.count < 16 << 20 else { throw TemplateError.tooLarge }
     return try CapturingPattern(pattern).replacingMatches(in: text, with: template)
   }

@@ -89,8 +89,8 @@ public struct ByteBuffer: Sendable {
     write(bytes)
   }
 
-  /// Starts a value like that of `write(prefixed:)`, whose length is not known yet. Returns the
-  /// offset for `endPrefixed`.
+  /// Reserves a byte for the varint length of the data that is written next. Returns the offset to
+  /// pass to `endPrefixed`.
   @inlinable
   public mutating func beginPrefixed() -> Int {
     storage.append(0)

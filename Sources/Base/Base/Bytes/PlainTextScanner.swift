@@ -38,7 +38,7 @@ extension [UInt8] {
 }
 
 @usableFromInline enum PlainTextScanner {
-  /// Sets the top bit of each byte that ends a run of plain bytes, and no other bits. Only the
+  /// Returns a mask with the top bit of each byte that is not ASCII or that JSON escapes. Only the
   /// lowest set bit is reliable, because a subtraction may borrow from the next byte.
   ///
   /// XOR turns the searched byte into 0, and 0 - 1 sets its top bit.

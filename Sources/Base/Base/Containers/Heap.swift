@@ -1,5 +1,5 @@
-/// A binary min-heap. Equal elements are removed in no particular order, so an order that
-/// influences an effect must be total.
+/// A binary min-heap. Equal elements are removed in no particular order, so use a total order
+/// wherever the result must be deterministic.
 public struct Heap<Element: Comparable> {
   private var elements: [Element] = []
 

@@ -1,4 +1,4 @@
-/// A log message that a state machine returns as an effect. It is never used for decisions.
+/// A log message that a state machine returns for its caller to write. No logic depends on it.
 public struct LogMessage: Hashable, Sendable {
   public var isWarning: Bool
   public var text: String

@@ -6,7 +6,7 @@
   @usableFromInline let base: UnsafeMutableRawPointer
   public let capacity: Int
   @inlinable public var count: Int { written }
-  // Safety: no access lasts beyond its statement. Exclusivity checks would take a tenth of a
+  // Safety: no access lasts beyond its statement. Exclusivity checks would take a tenth of a store
   // member's startup time.
   @safe @exclusivity(unchecked) @usableFromInline var written = 0
   /// The file that backs the block, or nil if this object owns the memory.

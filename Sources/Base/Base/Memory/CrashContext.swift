@@ -1,6 +1,6 @@
 /// A description of the work that a thread is doing, kept where a signal handler can read it.
 ///
-/// State machines only write to it, so it affects no decision. Use it from one thread.
+/// State machines never read it, so they stay deterministic. Use it from one thread.
 @safe public final class CrashContext: @unchecked Sendable {
   /// Longer descriptions are truncated.
   public static let bytesMax = 2048

@@ -1,8 +1,7 @@
-/// Caches the positions of recently used keys in a `KeyTree`, which avoids a second descent for
-/// them.
+/// Caches the positions of recently used keys in a `KeyTree`, to avoid searching for them again.
 ///
-/// A hint is verified by comparing the key at its position, so it is harmless if entries have
-/// moved. It must be removed before its leaf is freed.
+/// A cached position (a hint) is verified by comparing the key there, so a stale one is harmless.
+/// It must be removed before its leaf is freed.
 struct KeyPositionCache {
   private struct CachedPosition {
     let leaf: KeyTreeNode

@@ -44,8 +44,8 @@ public struct KeyTree: ~Copyable {
     }
   }
 
-  /// Prefetches the memory that `find` and `set` will read for these keys, records hints for their
-  /// likely positions, and returns the values at those positions.
+  /// Prefetches the memory that `find` and `set` will read for these keys, caches their likely
+  /// positions, and returns the values at those positions.
   public mutating func prefetch(_ keys: [Bytes], by prefetch: inout MemoryPrefetcher) -> [UInt64] {
     var (depth, node) = (0, root)
     while !node.isLeaf { (depth, node) = (depth + 1, node.child(0)) }
@@ -98,7 +98,7 @@ public struct KeyTree: ~Copyable {
   }
 
   private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
-    // The ancestors' counts do not change if the entry's `uncounted` bit stays the same.
+    // Update the value in place if its `uncounted` bit stays the same, because no count changes.
     if let entry = unsafe hints.valuePointer(of: key),
       unsafe (entry.pointee ^ value) & Self.uncounted == 0
     {

@@ -154,8 +154,8 @@
     return unsafe childPosition(key)
   }
 
-  /// Estimates a key's position in a leaf, like `estimatedChildPosition`. Returns nil if the leaf does
-  /// not contain the key.
+  /// Estimates a key's position in a leaf, like `estimatedChildPosition`. Returns nil if the leaf
+  /// does not contain the key.
   func estimatedPosition(_ key: UnsafeRawBufferPointer) -> Int? {
     let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)

@@ -11,7 +11,7 @@
 
   public init() {}
 
-  /// Adds up to `bytes` written bytes, from `offset` on, to those that `loadIntoCache` reads.
+  /// Adds a range of `memory`, limited to its written bytes, for `loadIntoCache` to read.
   public mutating func addRange(_ memory: AppendOnlyBuffer, at offset: Int, bytes: Int) {
     precondition(offset >= 0, "read before the start")
     // Safety: only written bytes of the block are added.

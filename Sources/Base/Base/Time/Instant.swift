@@ -11,7 +11,7 @@ public struct Instant: Hashable, Comparable, Sendable {
     left.nanoseconds < right.nanoseconds
   }
 
-  /// The sum, clamped to 64 bits. A timeout can come from an object, and be centuries long.
+  /// The sum, clamped to 64 bits, because a timeout in an API object can be centuries long.
   public static func + (instant: Instant, duration: Duration) -> Instant {
     let (sum, overflow) = instant.nanoseconds.addingReportingOverflow(duration.nanoseconds)
     return Instant(nanoseconds: overflow ? (instant.nanoseconds < 0 ? .min : .max) : sum)
@@ -24,8 +24,8 @@ public struct Instant: Hashable, Comparable, Sendable {
   }
 }
 
-/// A wall-clock time in milliseconds since 1970-01-01T00:00:00Z. It is meant for display and
-/// records, not for timing decisions.
+/// A wall-clock time in milliseconds since 1970-01-01T00:00:00Z. It is meant for display and stored
+/// timestamps, not for timing decisions.
 public struct WallTime: Hashable, Comparable, Sendable {
   public let milliseconds: Int64
 

@@ -60,7 +60,7 @@ public struct ConntrackEntry: Equatable, Sendable {
   /// The kernel's `CTA_FILTER_F_CTA_PROTO_NUM`.
   private static let comparesTransport: UInt32 = 8
 
-  /// Decodes a reply to `list`. Returns nil for a flow without ports.
+  /// Decodes a reply to `listRequest`. Returns nil for a flow without ports.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Netfilter.headerBytes)
     guard let original = fields[type: AttributeType.originalTuple],

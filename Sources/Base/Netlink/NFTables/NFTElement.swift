@@ -75,7 +75,7 @@ public struct NFTElement: Hashable, Sendable {
     self.value = value
   }
 
-  /// Decodes a reply to `NFTQuery.elements`.
+  /// Decodes a reply to `NFTQuery.elementsRequest`.
   public static func decodeAll(in message: NetlinkMessage) throws(NetlinkError) -> [NFTElement] {
     let items = try message.nftFields()[type: AttributeType.listElements]?.nestedAttributes() ?? []
     return try items.map { item throws(NetlinkError) in

@@ -14,8 +14,8 @@ public struct NFTTableDump {
 
   private static let tableFlagsField: UInt16 = 2
 
-  /// Decodes the replies to `NFTQuery.table` and `NFTQuery.layout`, which may also cover other
-  /// tables.
+  /// Decodes the replies to `NFTQuery.tableRequest` and `NFTQuery.layoutRequests`, which may also
+  /// cover other tables.
   public init(of table: String, family: IPFamily, from replies: [NetlinkMessage])
     throws(NetlinkError)
   {

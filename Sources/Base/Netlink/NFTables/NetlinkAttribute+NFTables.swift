@@ -1,7 +1,7 @@
 import Base
 
 extension NetlinkAttribute {
-  /// Every message about a table or its contents names the table under this number.
+  /// The attribute type of the table name, in every message about a table or its contents.
   static let tableName: UInt16 = 1
   /// The kernel's `NFTA_LIST_ELEM`.
   static let listItem: UInt16 = 1

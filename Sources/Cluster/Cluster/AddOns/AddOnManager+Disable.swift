@@ -11,8 +11,8 @@ extension AddOnManager {
     let lock = try await acquireLock()
     try await requireNoDependents()
     let existingRecord = try await readRecordForUpdate()
-    // After the store is restored from a backup, the host may have files that the record does not
-    // list.
+    // Continue without an `AddOnRecord`, because after a restore of the store the host may still
+    // have the add-on's files.
     var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     record.state = .disabling
     if existingRecord != nil { try await objects.save(record) }

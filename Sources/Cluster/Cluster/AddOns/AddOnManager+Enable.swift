@@ -6,8 +6,8 @@ import KubeClientCore
 import Linux
 
 extension AddOnManager {
-  /// Reconciles the add-on with this version and the settings, and waits until it is healthy. Safe
-  /// to interrupt and repeat.
+  /// Installs or updates the add-on with the given settings, and waits until it is healthy. Safe to
+  /// interrupt and repeat.
   public func enable(assigning assignments: [String]) async throws {
     let programs = try host.programsToPack()
     _ = try addOn.userSettings(after: assignments, earlier: [:])
@@ -50,8 +50,8 @@ extension AddOnManager {
     if !bundle.hints.isEmpty { steps.printHeading(bundle.hints.joined(separator: "\n")) }
   }
 
-  /// Throws if the supervisor runs a different program, because an older one would not renew the
-  /// add-on's certificates.
+  /// Throws if the supervisor runs a different Keelson executable, because an older one would not
+  /// renew the add-on's certificates.
   private func requireSameSupervisorExecutable() throws {
     let supervisor = try ProcessCommandLine(try ClusterProcesses(directory: directory).supervisor())
     guard try supervisor?.isRunningExecutable(try Machine.executablePath()) == true else {

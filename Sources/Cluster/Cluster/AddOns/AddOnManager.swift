@@ -17,7 +17,7 @@ public struct AddOnManager {
   var plan: ClusterPlan { host.plan }
   var directory: ClusterDirectory { host.directory }
   var processes: AddOnProcesses { AddOnProcesses(plan: plan, directory: directory) }
-  /// The name of this host in add-on records.
+  /// The name of this host in an `AddOnRecord`. It is empty in a single-host cluster.
   var hostName: String { plan.membership?.host.name ?? "" }
 
   /// Throws unless this is a control plane host on which the cluster is running.

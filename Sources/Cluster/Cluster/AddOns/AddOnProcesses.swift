@@ -10,8 +10,8 @@ struct AddOnProcesses {
 
   static let grace = Duration.seconds(10)
 
-  /// The process names of all add-ons, because an interrupted `disable` may leave a process
-  /// running.
+  /// The process names of all add-ons. Disabled ones are included, because an interrupted `disable`
+  /// may leave a process running.
   var names: [String] {
     AddOn.all.map { AddOnHostFiles(addOn: $0, plan: plan, directory: directory).processName }
   }
@@ -26,7 +26,7 @@ struct AddOnProcesses {
     }
   }
 
-  /// Updates the add-on rows in the supervisor's table, and leaves the other rows unchanged.
+  /// Updates the add-ons' entries in the supervisor's process table, and leaves others unchanged.
   func updateProcessTable() throws {
     let files = DerivedClusterFiles(directory: directory)
     try directory.withFilesLocked {

@@ -36,7 +36,7 @@ final class BackupArchive {
       claims: volumeIndex?.omittedClaims ?? [], failure: volumeIndex?.failures.values.min())
   }
 
-  /// Reads and verifies the whole file. Prints the progress if `steps` is given.
+  /// Reads and verifies the whole file. Prints the progress to `steps` unless that is nil.
   convenience init(
     path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: StepPrinter?
   )

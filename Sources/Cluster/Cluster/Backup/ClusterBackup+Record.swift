@@ -6,10 +6,10 @@ import JSON
 import StoreClient
 
 extension ClusterBackup {
-  /// Records a manual or restored backup for `keelson status`. It has a key of its own, so that it
-  /// neither delays the next scheduled backup nor hides the failure of one.
+  /// Records a manual or restored backup for `keelson status`. It uses a separate store key, so
+  /// that it neither delays the next scheduled backup nor hides the failure of one.
   func recordManualBackup(_ archive: BackupArchive) async {
-    // A store without a cluster contains only the user's keys.
+    // A standalone store must contain only the user's keys.
     guard !plan.isStoreOnly else { return }
     let (host, time) = (plan.hostName, archive.manifest.created)
     var record = HostBackupStatus(host: host, interval: nil, since: time)

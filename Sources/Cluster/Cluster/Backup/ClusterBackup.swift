@@ -24,7 +24,7 @@ struct ClusterBackup {
 
   var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  /// `addEntries` gets the store's client URLs, and can write below `BackupFormat.volumesPrefix`.
+  /// Writes the archive. `addEntries` gets the store's client URLs, and may add volume entries.
   func write(
     to path: String, addEntries: (BackupWriter, [String]) async throws -> Void = { _, _ in }
   ) async throws -> BackupArchive {
@@ -44,7 +44,7 @@ struct ClusterBackup {
       try await Self.readSnapshot(from: $0.client, write: writer.write)
     }
     steps?.printStep("store", "saved revision \(revision) from \(endpoint)")
-    // The files are read second, so that the host history includes every host in the snapshot.
+    // Read the files after the snapshot, so that the host history includes every host in it.
     for (name, contents) in try directory.withFilesLocked(clusterFiles) {
       try writer.beginEntry(BackupFormat.clusterPrefix + name)
       try writer.write(contents)
@@ -70,7 +70,7 @@ struct ClusterBackup {
       }
       await client.close()
     }
-    // A member that still runs with the data from before a restore has a lower revision.
+    // Compare revisions first, because a member with data from before a restore has a lower one.
     func progress(_ status: StatusResponse) -> (Int64, UInt64) {
       (status.header?.revision ?? 0, status.raftAppliedIndex)
     }

@@ -80,7 +80,7 @@ final class TemporaryStoreMembers {
   private func copyData(of member: ClusterPlan.Member) throws -> String {
     let (source, target) = (access.directory.dataPath(of: member.name), "\(path)/\(member.name)")
     try Files.makeDirectories(target)
-    // The store ignores --force-new-cluster if it finds the file `rescued`.
+    // Omit the file `rescued`, because it would make the store ignore --force-new-cluster.
     let names = try Files.list(source).filter {
       MemberDataDirectory.isCurrentDataEntry($0) && $0 != "rescued"
     }

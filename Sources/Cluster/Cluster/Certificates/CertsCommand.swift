@@ -79,7 +79,7 @@ extension Command {
       printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
       return 0
     }
-    // A host agent uploads newer CAs only when it connects or when the store changes.
+    // Restart the host agent, which uploads newer CAs only when it connects or the store changes.
     _ = try ServerReconnection(directory: directory, loop: loop).restartHostAgent()
     printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
     printOutput(

@@ -30,9 +30,8 @@ struct HostCertificateSync {
       return try sync.run()
     }
     var outcome = Outcome()
-    // Missing names alone do not make a renewal mandatory. A control plane host of an older release
-    // omits the address from a node's serving certificate, and the host's uid from client
-    // certificates.
+    // A certificate that only lacks a subject alternative name is not due. A control plane host of
+    // an older release omits a node's address and the host's uid from the certificates it signs.
     let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {
@@ -120,7 +119,7 @@ struct HostCertificateSync {
     -> Outcome
   {
     let (current, revision) = try await store.sharedCAs()
-    // Apply the stored CAs first, so that this host does not skip a step.
+    // Apply the stored CAs first, so that this host does not skip a step of the CA rotation.
     try current.save(in: directory)
     _ = try await run()
     var sync = try makeStagingSync()

@@ -4,8 +4,8 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// The files that make this host's servers reject the certificates of removed hosts. They derive
-/// from the host history, which a restore of the store does not change.
+/// The files that make this host's servers reject the certificates of removed hosts. They are
+/// generated from `HostMembershipHistory`, which a restore of the store does not change.
 struct HostDenyLists {
   let plan: ClusterPlan
   let directory: ClusterDirectory

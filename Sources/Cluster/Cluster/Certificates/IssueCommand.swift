@@ -30,7 +30,7 @@ extension Command {
   }
 }
 
-/// The certificate role of one reconciler, and a directory with a client certificate for that role.
+/// Issues a client certificate for one reconciler, and creates its access role in the store.
 private struct ReconcilerCertificate {
   let plan: ClusterPlan
   let cluster: ClusterDirectory

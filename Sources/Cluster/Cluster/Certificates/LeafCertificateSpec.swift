@@ -28,8 +28,8 @@ struct LeafCertificateSpec {
   static let (hostFile, bootstrapServerFile) = ("hosts/client", "hosts/registrar")
   /// The number of hollow (simulated) nodes that share one serving certificate.
   private static let hollowNodesMax = 1000
-  /// The certificate of the hollow nodes. Its names are not checked, because they never change and
-  /// the check would take a second.
+  /// The certificate file of the hollow nodes. Its subject alternative names are not checked,
+  /// because they never change and the check would take a second.
   private static let hollowFile = "agents/hollow"
   /// The in-cluster names of the API server. Its Service has the first address of the Service
   /// range.
@@ -204,8 +204,8 @@ struct LeafCertificateSpec {
     ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NodeNetworkNamespace?
   ) -> [LeafCertificateSpec] {
     let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
-    // A node must not get a certificate for an address of the API servers. Pods trust the agents'
-    // CA, and a joining host chooses its own address.
+    // A node must not get a certificate for an API server address. A joining host chooses its own
+    // address and pods trust the node agents' CA, so the node could impersonate an API server.
     let isReserved =
       plan.serviceRanges.contains { $0.contains(address) }
       || !plan.roles.contains(.controlPlane)

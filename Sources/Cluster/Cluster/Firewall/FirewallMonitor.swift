@@ -14,7 +14,7 @@ final class FirewallMonitor {
   private let logger: Logger
   private var generation: UInt32?
   private var nextFullCheck = Machine.now()
-  /// The version and the desired rules with which each table was last found to be up to date.
+  /// The version and the desired rules of each table when it was last found to be up to date.
   private var verified: [FirewallTable: State] = [:]
   private var lastErrors: [FirewallTable?: String] = [:]
   /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.

@@ -8,7 +8,7 @@ import JSON
 struct FleetReboot {
   let hosts: [RemoteHost]
   let allowsDowntime: Bool
-  /// The limit for each drain, each boot and each recovery.
+  /// The timeout for each drain, each boot and each wait for the cluster to become healthy.
   let timeout: Duration
   let loop: EventLoop
   let steps = StepPrinter()

@@ -58,7 +58,7 @@ struct FleetReconciler {
       recordingFailure(on: host) { observations[host.name] = try $0.inspect(host) }
     }
     let clusters = hosts.compactMap { observations[$0.name]?.report?.cluster }
-    // Use the majority's cluster, in case one host was initialized separately by mistake.
+    // Use the cluster that most hosts report, in case one was initialized separately by mistake.
     plan.cluster = clusters.max { first, second in
       clusters.count { $0 == first } < clusters.count { $0 == second }
     }

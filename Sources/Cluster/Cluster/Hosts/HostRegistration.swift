@@ -6,8 +6,7 @@ import EventLoop
 import JSON
 import Linux
 
-/// Ensures that the store has this host's record, which is lost if the store is restored from an
-/// older backup.
+/// Registers this host in the store again if a restore from an older backup has removed it.
 struct HostRegistration {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -99,7 +98,7 @@ extension ClusterRecords {
 }
 
 extension HostMembershipHistory {
-  /// Reads this host's history, and adds the store's records.
+  /// Reads the membership history from this host's file, and adds the hosts in `records`.
   init(in directory: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
     self.init(try Files.readJSON(directory.hostHistoryFile))
     record(records.hosts)

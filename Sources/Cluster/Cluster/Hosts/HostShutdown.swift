@@ -5,8 +5,8 @@ import EventLoop
 import Linux
 
 /// Stops a host that is no longer part of its cluster. The host must not keep running, because its
-/// pod addresses are reassigned to the next host that joins, and it no longer receives claims for
-/// the API virtual IP.
+/// pod addresses are reassigned to the next host that joins, and it no longer receives the
+/// heartbeats of the API virtual IP's holder.
 struct HostShutdown {
   let directory: ClusterDirectory
   let logger: Logger

@@ -103,8 +103,8 @@ struct HostStore {
     do throws(StoreError) {
       try await commit(writes)
     } catch {
-      // A store that is over its quota accepts only deletions, so omit the tombstone. The control
-      // plane hosts observe the deletions and write the tombstone later.
+      // A store over its quota accepts only deletions, so omit the key that marks the host as
+      // removed. The control plane hosts observe the deletions and write that key later.
       guard error == .status(.noSpace) else { throw error }
       try await commit(writes.dropLast())
     }
@@ -178,14 +178,14 @@ struct HostStore {
 
   // MARK: - Tokens
 
-  /// Stores a join token's grant under a lease that expires after `seconds`.
+  /// Stores a join token's `JoinTokenRecord` under a lease that expires after `seconds`.
   func addJoinTokenGrant(_ grant: JoinTokenRecord, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(
       PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
   }
 
-  /// Returns the grants by token ID.
+  /// Returns the stored join tokens by ID.
   func joinTokenGrants() async throws -> [String: JoinTokenRecord] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {

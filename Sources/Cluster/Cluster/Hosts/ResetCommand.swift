@@ -97,8 +97,8 @@ private struct HostReset {
     if try await registration.isRemoved() { return HostList() }
     return try await withStore { store in
       let records = try await store.records()
-      // If a restore has removed this host's record, register it again first. The control plane
-      // hosts reserve its name until it leaves the cluster.
+      // If a restore has dropped this host from the store, register it again first. The control
+      // plane hosts reserve its name until it leaves the cluster.
       guard let step = try registration.makeRegistrationPlan(records).registration else {
         return records.hostList
       }

@@ -58,7 +58,7 @@ struct SidecarPlan {
     return plan
   }
 
-  /// Removes the default node if no agent has run it, since the proxy and DNS serve the first node.
+  /// Removes the default node if no agent has run it, because proxy and DNS serve the first node.
   private func removeUnusedNode(from plan: inout ClusterPlan, for node: String) throws {
     guard store.isStandaloneStore, let first = plan.nodes.first,
       !Files.exists(directory.pidFile(of: first))
@@ -85,7 +85,7 @@ struct SidecarPlan {
     plan.components = ClusterComponent.Role.allCases.map {
       ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
     }
-    // The controller manager assumes this value until a sidecar tries to create the network.
+    // The controller manager uses this estimate until a component tries to create the network.
     plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
     return plan
   }

@@ -14,8 +14,8 @@ struct SidecarStatus {
   let directory: ClusterDirectory
 
   private static let reconcilers: Bytes = "/reconcilers/"
-  /// The maximum number of range requests for listing the elections. Each request can skip the
-  /// `keys/` entries of one reconciler.
+  /// The maximum number of range requests for listing the leader elections. Skipping the `keys/`
+  /// entries of a reconciler takes one request.
   private static let requestsMax = 200
 
   /// A sidecar that was started on this host.

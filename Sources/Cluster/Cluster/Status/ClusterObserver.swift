@@ -30,8 +30,8 @@ struct ClusterObserver: Sendable {
     try await readStatusAndHealth(localOnly: false).health
   }
 
-  /// Observes twice before it reports a lost quorum while a majority of the members responds,
-  /// because they may be electing a leader.
+  /// Reads the cluster's state. If most members respond but there is no quorum, it reads the state
+  /// again, because they may be electing a leader.
   func readStatusAndHealth(localOnly: Bool) async throws -> (
     status: ClusterStatus, health: ClusterHealth
   ) {

@@ -63,9 +63,9 @@ struct HealthEndpoint: Sendable {
     }
   }
 
-  /// Returns whether the client is a current host. Certificate dates are ignored for a known host,
-  /// because either clock may be wrong. An unknown host may have joined while this host could not
-  /// reach the store.
+  /// Returns whether the client is a host of this cluster. Certificate dates are ignored for a
+  /// known host, because either clock may be wrong. An unknown host with an unexpired certificate
+  /// is accepted, because it may have joined while this host could not reach the store.
   private func isMember(_ peer: CertificateIdentity?, _ plan: ClusterPlan) throws -> Bool {
     guard let peer, let uid = peer.organizations.compactMap({ $0.removingPrefix("host:") }).first,
       try !HostMembershipHistory(in: directory).removed.contains(String(uid))
@@ -100,7 +100,7 @@ struct HealthEndpoint: Sendable {
     let credentials = directory.credentials(LeafCertificateSpec.hostFile)
     let trusted = plan.caBundlePath(Self.certificate(of: host).domain, in: directory)
     var tls = TLSSettings.client(credentials, trustedFile: trusted, protocols: ["http/1.1"])
-    // A wrong clock and an expired certificate are among the faults to report.
+    // Ignore dates, so that a wrong clock or an expired certificate can still be reported.
     tls.ignoresDates = true
     do {
       var settings = ChannelSettings(tls: try TLSContext(tls))

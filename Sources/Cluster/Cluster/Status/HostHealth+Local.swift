@@ -14,7 +14,7 @@ extension ClusterPlan {
 
 /// Observes the health of the local host.
 extension HostHealth {
-  /// A process is crash looping after this many recent crashes, until it has run this long.
+  /// A process is crash looping if it has at least `restarts` and has run for less than `seconds`.
   private static let crashLoop: (restarts: Int64, seconds: Int64) = (5, 10)
 
   /// Observes this host. It first waits briefly for a planned restart, which is not a fault.
@@ -152,8 +152,8 @@ extension HostHealth {
     let files = PKIDirectory(cluster: directory)
     let caCertificates = plan.domains.map { domain in
       let lifetimes = ((try? files.readCertificates(domain.caName)) ?? []).map(\.lifetime)
-      // The first CA is the signer. Unless it is invalid, report the valid CA that expires last,
-      // because the signer may be close to expiry while its successor already exists.
+      // Report the signer (the first CA) if it is invalid. Otherwise report the valid CA that
+      // expires last, because the signer may be close to expiry while its successor already exists.
       let now = Machine.wallTime()
       let signer = lifetimes.first.flatMap { $0.isValid(at: now) ? nil : $0 }
       let latest = lifetimes.filter { $0.isValid(at: now) }.max { $0.end < $1.end }

@@ -5,7 +5,7 @@ public import EventLoop
 import JSON
 public import Objects
 
-/// The findings of `keelson status`, for `keelson why`.
+/// Provides the findings of `keelson status` to `keelson why`.
 public struct ObjectHealthQuery: Sendable {
   private let health: ClusterHealth?
 

@@ -11,7 +11,7 @@ import StoreClient
 struct StoredHostState: Sendable {
   var records: ClusterRecords?
   var elections: LeaderElections?
-  /// The rows of the elected sidecars, if only the store runs and the elections could be read.
+  /// The status rows of leader election candidates. Nil unless only the store runs and responds.
   var sidecars: [[String]]?
   /// The keys below `/nodes/NAME/`, by node name.
   var nodes: [String: [KeyValue]] = [:]
@@ -41,8 +41,8 @@ extension StoreAccess {
   /// first.
   private static let fallbackDelay = Duration.milliseconds(200)
 
-  /// Reads the cluster's records from any member, without waiting for the timeout of a failed one.
-  /// Returns the first result with a client of that member, which the caller must close.
+  /// Reads `ClusterRecords` from the first member that responds, without waiting for a failed one
+  /// to time out. Also returns a client for that member, which the caller must close.
   func firstServingMember() async throws -> (client: StoreClient, records: ClusterRecords)? {
     let urls = plan.roles.isServer ? plan.endpoints : plan.storeEndpointsForNodes(from: .loopback)
     // Unusable certificates are reported by the certificate check.

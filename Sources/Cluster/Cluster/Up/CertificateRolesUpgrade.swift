@@ -7,8 +7,8 @@ import Linux
 import ReconcilerRuntimeCore
 import StoreClient
 
-/// Upgrades the certificate roles of a cluster from an earlier version. An administrator's changes
-/// are preserved; in that case, only the permissions that are new in this version are added.
+/// Upgrades the roles that grant store access to client certificates. If an administrator has
+/// changed them, the changes are preserved and only new default permissions are added.
 struct CertificateRolesUpgrade {
   let plan: ClusterPlan
   let directory: ClusterDirectory

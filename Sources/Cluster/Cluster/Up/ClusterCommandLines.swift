@@ -237,8 +237,8 @@ struct ClusterCommandLines {
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
-    // On a single host, the standby keeps no cache, because it would add little: the standby fails
-    // with the leader's host, and the supervisor restarts a leader that exits.
+    // On a single host, the standby replica needs no cache for a fast failover: a host failure
+    // stops both replicas, and the supervisor restarts a leader that exits.
     let flags =
       storeClientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
@@ -303,8 +303,7 @@ struct ClusterCommandLines {
     if plan.membership != nil {
       flags += ["--port", "\(HostMembership.agentPort)"]
     } else if node != (site?.nodes ?? plan.nodes).first {
-      // Only the first node at an address uses the default port, unless another cluster already
-      // uses that port.
+      // Only the first node at an address tries the default port. Other nodes use a free port.
       flags += ["--port", "0"]
     }
     flags += storeClientFlags(ofNode: node, at: site)

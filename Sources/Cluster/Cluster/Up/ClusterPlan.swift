@@ -36,8 +36,8 @@ public struct ClusterPlan: Hashable, Sendable {
   /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
   var inactive: InactiveProcesses?
 
-  /// The nodes and API servers of a stopped cluster. Both lists are empty if `keelson up` has never
-  /// run in the directory. Components have no state to keep, so `up` plans them again.
+  /// The nodes and API servers that stay stopped while only the store runs. Both lists are empty if
+  /// `keelson up` has never run. Other components have no state, so `up` plans them again.
   struct InactiveProcesses: Hashable, Sendable {
     var nodes: [String] = []
     var apiServers: [ClusterAPIServer] = []

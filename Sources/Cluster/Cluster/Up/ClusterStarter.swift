@@ -26,7 +26,7 @@ struct ClusterStarter {
   /// The value of `--discard-log-from` for this host's members.
   var discardedLogPosition: String?
   var restarts = false
-  /// Whether a service manager runs the command, with the host's complete environment.
+  /// Whether a service manager such as systemd runs the command, with the complete environment.
   var isServiceStart = false
   var isJoining = false
   var isRestoring = false
@@ -43,7 +43,7 @@ struct ClusterStarter {
     return try await run(holding: try acquireLock())
   }
 
-  /// Continues the start after `preflight` and `acquireLock`.
+  /// Continues the start after `runPreflightChecks` and `acquireLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
@@ -74,7 +74,7 @@ struct ClusterStarter {
     if discardedLogPosition != nil, waits {
       try DerivedClusterFiles(directory: directory).writeAll()
     }
-    // A supervisor that was being killed at the first check has exited by now.
+    // Check again, because a supervisor that was being killed earlier has exited by now.
     if try !ClusterProcesses(directory: directory).isSupervised() {
       try await startSupervisor(plan)
     }
@@ -190,8 +190,8 @@ struct ClusterStarter {
   }
 
   private func checkAPIAddress(_ plan: ClusterPlan) async throws {
-    // Check only while this host's members are stopped, so that a ready API server cannot be using
-    // them.
+    // Check only while this host's store members are stopped. An API server that is ready at the
+    // address must then be using other members.
     let processes = try ClusterProcesses(directory: directory)
     guard let address = plan.membership?.apiAddress, !isRestoring, try !processes.isSupervised(),
       try plan.members.allSatisfy({ try processes.process($0.name) == nil })
@@ -436,7 +436,7 @@ struct ClusterStarter {
       try await readiness.awaitProcess(HostMembership.hostAgentName)
       steps.printStep(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
     }
-    // An add-on may have just started, and not have changed its user yet.
+    // Skip add-ons, because one that has just started may not have dropped root privileges yet.
     if let (text, fix) = try UnprivilegedStart.runningAsRootProblem(
       in: directory, includingAddOns: false)
     {

@@ -63,7 +63,7 @@ struct ClusterStatus {
     let plan: ClusterComponent
     let process: ProcessStatus?
     let liveness: ProcessReadiness
-    /// The reconcilers that it leads, or nil if the store could not be read.
+    /// The reconcilers for which this replica is the leader, or nil if the store could not be read.
     let ledReconcilers: [String]?
     let isCandidate: Bool
   }

@@ -91,8 +91,8 @@ struct ClusterStopper {
   }
 
   private func releaseHostResources(_ processes: ClusterProcesses) throws {
-    // A pod supervisor that started just before its agent stopped may not have held its lock at the
-    // first check.
+    // Look for pod supervisors again. One that started just before its agent stopped may have been
+    // missed, because it did not hold its lock yet.
     let latePodSupervisors = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     _ = try processes.terminate(latePodSupervisors, grace: Self.podGrace)
     let leftovers = try plan.nodes.map(releaseResources)
@@ -141,7 +141,7 @@ struct ClusterStopper {
     if directory.confirmKeepingBackups(isForced: keepsData || plan.sharesDirectory, steps: steps) {
       retained.insert(directory.backups)
     }
-    // The nodes of sidecars are not in the plan.
+    // Also list the directory, because the plan lacks nodes whose agents were started manually.
     for node in Set(plan.nodes + ((try? Files.list(directory.path + "/nodes")) ?? [])) {
       do throws(HostOperationError) {
         try NodeDirectory(directory.nodePath(node)).removeContainerLogs()

@@ -17,8 +17,8 @@ public struct DeployTarget: Sendable {
     self.rollout = isManagedByRollout || object["kind"] == "Rollout" ? rollout : nil
   }
 
-  /// The kind of the object that the user created, or nil if the user created this object. A canary
-  /// rollout has both a Deployment and a Rollout, one of which is generated from the other.
+  /// The kind of the object from which this workload was generated, or nil if the user created it.
+  /// A canary rollout has both a Deployment and a Rollout, and one is generated from the other.
   public var primaryKind: String? {
     if containers.isEmpty { return "Deployment" }
     return workload.metadata.ownerReferences.contains { $0.kind == "Rollout" } ? "Rollout" : nil

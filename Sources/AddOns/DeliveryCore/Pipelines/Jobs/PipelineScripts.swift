@@ -36,9 +36,8 @@ enum PipelineScripts {
   /// Like `fetch`, but makes the source writable, because a test may run as any user.
   static let fetchForTest = fetch + "\nchmod -R a+rwX ."
 
-  /// Polls the branch, and exits with its commit as the result when that differs from the known
-  /// commit. A request to the script's port only triggers an earlier poll, so the caller needs no
-  /// credentials.
+  /// Polls the branch, and exits with the head commit as the result when it is not the known one. A
+  /// webhook request only triggers an earlier poll, so the sender needs no credentials.
   static let watch = #"""
     \#(gitSetup)
     mkdir -p /tmp/www/cgi-bin

@@ -15,7 +15,7 @@ public struct Pipeline: Sendable {
 
   enum Stage: Hashable {
     case build
-    /// The value is an entry of `spec.tests`.
+    /// A test stage, with its entry of `spec.tests`.
     case test(JSONValue)
     case deliver, approve, deploy
 

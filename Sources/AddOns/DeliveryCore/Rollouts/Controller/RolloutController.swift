@@ -7,13 +7,13 @@ public import ReconcilerKit
 
 /// Executes the strategies of Rollouts and annotated Deployments.
 ///
-///     a Rollout's status --> weights on its Services --> sizes of its Deployment's ReplicaSets
+///     Rollout status --> traffic weights of Services --> replica counts of ReplicaSets
 ///
-/// Each is written only after the previous one is stored. A version therefore has the weight 0
-/// before it gets its first pod, and again before it loses its last.
+/// Each is written only after the previous one is stored. A version therefore has the traffic
+/// weight 0 before its first pod starts, and again before its last pod stops.
 ///
-/// A Rollout and its Deployment share the Deployment's key. A Service has its own key, because it
-/// may select the pods of several rollouts.
+/// A Rollout and its Deployment share one work queue key. A Service has its own key, because it may
+/// select the pods of several rollouts.
 public struct RolloutController: Controller, Sendable {
   public let collections = WatchedCollection.ofRollouts
   private var replies: [WorkKey: RolloutAPIResponses] = [:]
@@ -80,8 +80,8 @@ public struct RolloutController: Controller, Sendable {
     let weights = ServiceWeights(for: pair, in: cache)
     let services = weights.pendingServices[pair.rollout.uid] ?? []
     let blocker = weights.blockers[pair.rollout.uid]
-    // Include the generation in the plan's subject, so that a corrected spec does not inherit the
-    // rejection and the backoff of the previous spec.
+    // Include the generation in the key of these writes, so that a corrected spec does not inherit
+    // the rejection and the backoff of the previous spec.
     let spec = "\(deploymentPath)#\(pair.rollout.generation)"
     step.plans[spec] = pair.deploymentUpdate
     if services.isEmpty, blocker == nil { step.plans[deploymentPath] = pair.replicaOverrideWrites }
@@ -92,8 +92,8 @@ public struct RolloutController: Controller, Sendable {
     let rejections =
       [replies.rejections[spec], replies.rejections[deploymentPath]]
       + services.map { self.replies[.object($0)]?.rejections.values.first }
-    // Check again in a second while Services are pending. A rejected write to a Service changes no
-    // object, so nothing else would queue this key.
+    // Check again in a second while Services still need updates. A rejected write to a Service
+    // changes no object, so nothing else would queue this key.
     if !services.isEmpty { step.requeue(at: now.adding(seconds: 1)) }
     let update = RolloutStatusUpdate(
       of: pair, measurements: checks.measurements,
@@ -110,8 +110,8 @@ public struct RolloutController: Controller, Sendable {
   }
 
   public mutating func writesFinished(for subject: String, of key: WorkKey, failure: APIFailure?) {
-    // A server-side apply with an unknown field fails with status 500 and no reason, so it is
-    // recognized by its message. Failures other than these are transient.
+    // Record only permanent failures. A server-side apply with an unknown field fails with status
+    // 500 and no reason, so it is recognized by its message.
     let isMisspelled = failure?.description.contains("failed to create typed patch") == true
     if let failure, isMisspelled || [400, 403, 422].contains(failure.status) {
       replies[key, default: RolloutAPIResponses()].rejections[subject] = failure.description

@@ -14,14 +14,14 @@ struct RolloutGateChecks {
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
-  /// The Rollout's Jobs that have not been matched to a gate so far.
+  /// The Rollout's Jobs that have not been matched to an analysis check so far.
   private var unclaimedJobs: [JSONValue]
 
   /// The label on the Job of an analysis check. Its value is `RolloutAttempt.name`.
   static let attemptLabel = "keelson.dev/rollout-attempt"
   private static let queryPath =
     "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
-  /// With the default interval, an unresponsive monitor rolls a canary back within 10 s.
+  /// The query timeout. With the default interval, timeouts roll a canary back within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
   init(

@@ -45,8 +45,8 @@ struct ServiceWeights {
     return WatchedCollection.services.annotationWrites(service, TrafficWeights.annotation, nil)
   }
 
-  /// Checks that the preview Service selects the pods. With a misspelled name, the real preview
-  /// Service would route to the stable version and pass any gate.
+  /// Checks that the preview Service selects the pods. If the strategy misspells its name, the real
+  /// preview Service keeps routing to the stable version, so any analysis check would pass.
   private mutating func checkPreviewService(
     of pair: RolloutAndDeployment, in cache: ControllerCache
   ) {

@@ -61,8 +61,8 @@ struct RolloutAndDeployment {
 
   // MARK: - Synchronizing the Rollout and the Deployment
 
-  /// Returns the writes that create the Rollout of an annotated Deployment, or detach a Deployment
-  /// whose annotation was removed.
+  /// Returns the writes that create the Rollout for a Deployment with a strategy annotation, or
+  /// that delete it after the annotation was removed.
   static func rolloutCreationWrites(of deployment: JSONValue, in cache: ControllerCache)
     -> [APIWrite]
   {
@@ -119,8 +119,8 @@ struct RolloutAndDeployment {
     ].compactMap(\.self)
   }
 
-  /// The writes that pass the ReplicaSet sizes to the Deployment controller, or revert the template
-  /// of a rolled-back version.
+  /// The writes that pass the replica count of each ReplicaSet to the Deployment controller, or
+  /// revert the template of a rolled-back version.
   var replicaOverrideWrites: [APIWrite] {
     guard let progress, let deployment, let workload else { return [] }
     // `kubectl rollout status` must see the failure before the template is reverted.

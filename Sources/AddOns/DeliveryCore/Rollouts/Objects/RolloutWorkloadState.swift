@@ -29,8 +29,7 @@ struct RolloutWorkloadState {
 
   subscript(hash: String) -> ReplicaSet? { sets.first { $0.hash == hash } }
 
-  /// The version with the most available pods. It is the stable version of a Deployment without a
-  /// history.
+  /// The version with the most available pods. It is the stable version if none is stored yet.
   var mostAvailableVersion: String? {
     sets.filter { $0.replicas > 0 }.max { $0.available < $1.available }?.hash ?? target
   }

@@ -4,7 +4,7 @@ import Objects
 
 extension APIObjectReference {
   /// The ConfigMap that enables replica overrides. While it exists, the Deployment controller lets
-  /// this add-on size the ReplicaSets of Deployments that have a rollout strategy.
+  /// this add-on scale the ReplicaSets of Deployments that have a rollout strategy.
   public static let replicaOverrideSwitch = Self(
     "v1", "ConfigMap", namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
 }

@@ -13,7 +13,7 @@ struct RolloutAttempt: Hashable {
   var index = 0
   /// The percentage of new connections that the candidate gets.
   var weight = 0
-  /// The time since which the step has waited for its pods. Pausing the Deployment resets it.
+  /// When the current step began to wait for its pods. Pausing the Deployment resets it.
   var waitingSince: WallTime?
   /// The time at which the step started, or nil until it has its pods.
   var stepStartTime: WallTime?
@@ -112,8 +112,8 @@ struct RolloutAttempt: Hashable {
     case .analysis(let gates): stepRuns = GateProgress.initialProgress(gates, at: now)
     case .pause, .awaitBackgroundGates: break
     }
-    // Start the background gates only once the canary gets traffic, because missing data would
-    // count as a failed measurement.
+    // Start the background analysis checks only once the canary gets traffic, because missing data
+    // would count as a failed measurement.
     if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
       weight > 0 || step == .awaitBackgroundGates
     {

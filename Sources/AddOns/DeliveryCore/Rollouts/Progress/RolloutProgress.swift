@@ -5,11 +5,11 @@ import Base
 ///
 ///                  a new template             the last step
 ///     stable only ----------------> attempt ----------------> previous version on standby
-///          ^                           | a gate fails, or abort               | standby ends
+///          ^                           | analysis fails, or abort             | standby ends
 ///          +--- template reverted -----+--------------------------------------+
 ///
-/// This is the complete state. It is stored in a Rollout's status, and weights, sizes and Jobs are
-/// derived from it.
+/// This is the complete state. It is stored in a Rollout's status. Traffic weights, replica counts
+/// and analysis Jobs are derived from it.
 struct RolloutProgress: Hashable {
   /// The stable version. It keeps all its pods, so that it can serve all traffic again at any time.
   var stable: String
@@ -35,8 +35,8 @@ struct RolloutProgress: Hashable {
     return percents
   }
 
-  /// Returns whether only the stable version has pods, so that neither weights nor sizes are
-  /// needed.
+  /// Returns whether only the stable version has pods, so that neither traffic weights nor replica
+  /// overrides are needed.
   func hasOnlyStablePods(in workload: RolloutWorkloadState) -> Bool {
     attempt == nil && rolledBack == nil && standbyEnd == nil
       && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }

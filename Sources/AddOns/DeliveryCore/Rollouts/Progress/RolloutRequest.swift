@@ -1,6 +1,6 @@
 public import JSON
 
-/// A user's request. It is stored in `status.request` until the controller has handled it.
+/// A user's command, such as promote or abort. It stays in `status.request` until it is handled.
 public enum RolloutRequest: String, Sendable {
   /// Ends a pause, or acknowledges that the last attempt was rolled back.
   case promote

@@ -14,7 +14,7 @@ public struct RolloutSummary: Hashable, Sendable {
     case degraded = "Degraded"
   }
 
-  /// Clients of other versions match this suffix of the status message, so it must not change.
+  /// The end of the message that asks for promotion. Clients match it, so it must not change.
   fileprivate static let promotionSuffix = "for keelson rollout promote"
 
   public static func needsPromotion(_ message: String?) -> Bool {

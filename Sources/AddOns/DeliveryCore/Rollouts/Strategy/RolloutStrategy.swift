@@ -6,7 +6,7 @@ import JSON
 ///
 /// The field names are those of Argo Rollouts.
 struct RolloutStrategy: Hashable {
-  /// The last step always sets the weight 100.
+  /// The steps in order. The last one always sends all traffic to the new version.
   private(set) var steps: [Step] = []
   /// The analysis checks that run alongside the steps, from the step `backgroundStart` on.
   private(set) var background: [RolloutGate] = []

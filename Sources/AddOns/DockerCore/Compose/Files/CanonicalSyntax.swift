@@ -64,7 +64,7 @@ enum CanonicalSyntax {
     }
   }
 
-  /// An invalid value is left unchanged, and is reported where it is read.
+  /// Converts the values at `path`. Invalid ones are left unchanged, to be reported when read.
   private static func apply(
     _ convert: Conversion, to field: ComposeField, at path: ArraySlice<Substring>
   ) -> ComposeField {

@@ -56,8 +56,8 @@ public struct ProjectLoader {
     return try locateProject().name
   }
 
-  /// Returns the services and volumes that the files declare. As with Docker, a project name
-  /// without a file selects the whole project, and the result is nil.
+  /// Returns the services and volumes that the files declare. Returns nil if only a project name is
+  /// given, which selects the whole project, as in Docker.
   public mutating func loadDeclaredNames() throws(ComposeFinding) -> DeclaredServicesAndVolumes? {
     if name != nil, files.isEmpty, projectDirectory == nil, variables.values["COMPOSE_FILE"] == nil
     {

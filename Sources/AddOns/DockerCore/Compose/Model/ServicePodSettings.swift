@@ -110,7 +110,7 @@ struct ServicePodSettings {
     if try service["read_only"]?.boolean() == true { context.readOnlyRootFilesystem = true }
     let (added, dropped) = (try capabilities("cap_add"), try capabilities("cap_drop"))
     context.capabilities = .init { ($0.add, $0.drop) = (added, dropped) }
-    // Docker filters system calls by default.
+    // Use the default seccomp profile, because Docker filters system calls by default.
     context.seccompProfile = .init { $0.type = "RuntimeDefault" }
     for option in try service["security_opt"]?.list() ?? [] {
       switch try option.text().replacing(bytes: "=", with: ":").splitOnce(at: ":") {

@@ -26,7 +26,7 @@ struct SharedNamespaces {
       guard let field = service[kind.key], !Self.ownModes.contains(try field.text()) else {
         continue
       }
-      // The length limit ends a cycle, which `Project` reports as an error.
+      // The length limit stops the loop if the references form a cycle, which `Project` reports.
       let chain = Array(sequence(first: service) { referencedService(of: $0[kind.key]) }.prefix(32))
       if chain.count > 1 {
         dependencies.append(ServiceDependency(service: chain[1].name, field: field, restarts: true))

@@ -9,16 +9,16 @@ public enum ComposeMetadata {
   static let projectName = "compose.keelson.dev/project-name"
   /// The annotation with the name of a volume or service as written.
   static let name = "compose.keelson.dev/name"
-  /// The annotation of a workload with its image's `VOLUME` paths, as a JSON array.
+  /// A workload annotation that lists the image's `VOLUME` paths, as a JSON array.
   static let imageVolumes = "compose.keelson.dev/image-volumes"
-  /// The annotation of a workload with its image's health check, as JSON.
+  /// A workload annotation that holds the image's health check, as JSON.
   static let imageHealthCheck = "compose.keelson.dev/image-healthcheck"
-  /// The annotation of a workload with the seconds for which its health check may fail.
+  /// A workload annotation that holds the number of seconds for which the health check may fail.
   static let healthSeconds = "compose.keelson.dev/health-seconds"
-  /// The annotation of a workload with its required dependencies, as a JSON object.
+  /// A workload annotation that lists the service's required dependencies, as a JSON object.
   static let dependencies = "compose.keelson.dev/depends-on"
-  /// The annotation of a workload that lists, separated by spaces, the services whose restart also
-  /// restarts this workload.
+  /// A workload annotation that lists the services whose restart also restarts this workload. The
+  /// names are separated by spaces.
   static let restartsWith = "compose.keelson.dev/restarts-with"
   static let configuration = "compose.keelson.dev/configuration"
   /// The label of a namespace whose pods may have static addresses and shared Linux namespaces.
@@ -33,7 +33,7 @@ public enum ComposeMetadata {
   static let savedWorkload = "compose.keelson.dev/saved-workload"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
   static let restarts = "compose.keelson.dev/restarts"
-  /// The annotation of a stopped workload, with its replica count and exit codes.
+  /// An annotation that marks a workload as stopped, and holds its replica count and exit codes.
   static let stopped = "compose.keelson.dev/stopped"
   /// The annotation of a workload for which a newer image was pulled.
   static let outdated = "compose.keelson.dev/outdated"
@@ -45,7 +45,7 @@ public enum ComposeMetadata {
   static let replicaDirectories = "compose.keelson.dev/replica-directories"
   /// The annotation of a claim that has been initialized from an image's files.
   public static let seeded = "compose.keelson.dev/seeded"
-  /// The annotation of a pod with a digest of its secrets and configs.
+  /// A pod annotation that holds a digest of the pod's secrets and configs.
   static let files = "compose.keelson.dev/files"
 
   /// Returns the label for the pods on a network that several projects can use.

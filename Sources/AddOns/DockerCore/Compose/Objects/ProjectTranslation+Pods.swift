@@ -124,7 +124,7 @@ extension ProjectTranslation {
     return .array(ports)
   }
 
-  /// A health check is only a readiness probe, because Docker never restarts unhealthy containers.
+  /// Converts a health check to a readiness probe. Docker never restarts unhealthy containers.
   private func readinessProbe(_ check: ComposeHealthCheck) -> JSONValue {
     [
       "exec": ["command": .stringArray(check.command)],

@@ -53,8 +53,8 @@ public struct ProjectTranslation: Sendable {
     let template = podTemplate(of: service)
     let spec =
       isJob ? jobSpec(of: service, template) : longRunningWorkloadSpec(of: service, template)
-    // The version covers only the pod template of a Deployment, which can be scaled without
-    // replacing its pods. It covers the whole spec of a Job, which cannot be changed.
+    // The version label is a checksum of a Deployment's pod template, so that scaling replaces no
+    // pods. For a Job, it is a checksum of the whole spec, which cannot be changed.
     let version = KubernetesNames.shortChecksum((isJob ? spec : template).text())
     let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"

@@ -57,7 +57,7 @@ public struct ImageVolumes: Sendable {
       ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
-  /// Adds the images' volumes and health checks to the services. `inspected` is by image name.
+  /// Adds the images' volumes and health checks to the services. `inspected` is keyed by image.
   public mutating func addMounts(_ inspected: [String: InspectedImageSettings])
     throws(ComposeFinding)
   {

@@ -3,8 +3,7 @@ public import JSON
 public import KubeClientCore
 
 // Detects name collisions. Names such as `a_b` and `a-b` map to the same object, so claims and
-// workloads record their original names, which keeps one from being used or deleted in place of the
-// other.
+// workloads record their original names. This prevents using or deleting the wrong object.
 extension ProjectInventory {
   public func conflictingProjectName(otherThan givenName: String) -> String? {
     objects.values.filter { $0.label(ComposeMetadata.project) == project }

@@ -73,9 +73,8 @@ extension ServiceWorkload {
     ])
   }
 
-  /// The placeholder pod with a copy of the workload in an annotation. The copy represents the
-  /// stopped service after the workload is deleted, because only the workload records which
-  /// configuration the files belong to.
+  /// The placeholder pod with a copy of the stopped workload in an annotation. Only the workload
+  /// records which configuration the files belong to, so the copy must outlive its deletion.
   public var placeholderWithCopy: JSONValue? {
     let copy = manifest.merging(stopWrite(after: containers + stoppedContainers).body)
     return placeholder?.merging([

@@ -163,7 +163,7 @@ public struct ServiceWorkload: Sendable {
     return .patch(address, ["metadata": ["annotations": .object(annotations)], "spec": spec])
   }
 
-  /// Returns the write that makes the next `up` replace containers that run another image.
+  /// Returns the write that marks the workload as outdated if it does not run the pulled image.
   public func markOutdatedWrite(pulled id: String) -> APIWrite? {
     guard containers.contains(where: { !$0.imageID.isEmpty && $0.imageID != id }) else {
       return nil

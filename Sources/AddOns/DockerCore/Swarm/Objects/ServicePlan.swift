@@ -109,7 +109,7 @@ public struct ServicePlan: Sendable {
       }
     }
     workload = spec.workload.makeObject(["metadata": metadata, "spec": fields]).withManagedLabel
-    // Deploying the same file twice must not lose the spec to roll back to.
+    // Keep the rollback target if the spec is unchanged, as when a file is deployed twice.
     let previous = existing?.spec == spec ? existing?.previous : existing?.spec
     workload.record = [
       "spec": spec.record, "previous": previous?.record ?? .null, "isRollback": .bool(isRollback),

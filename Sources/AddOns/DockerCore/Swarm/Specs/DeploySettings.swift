@@ -5,7 +5,7 @@ struct DeploySettings {
   let placement: SwarmPlacement
   let update: UpdatePolicy
   let rollback: UpdatePolicy
-  /// A virtual IP forwards only declared ports, so it is used only if the file requests it.
+  /// Whether the service has a virtual IP. This is opt-in, because it forwards only declared ports.
   let hasVirtualIP: Bool
   private(set) var findings: [ComposeFinding] = []
 

@@ -52,7 +52,7 @@ enum RepeatedFlagSyntax {
     }
   }
 
-  /// Reads `KEY=VALUE,KEY=VALUE`, or the short form. The compose model checks the keys.
+  /// Parses `KEY=VALUE,KEY=VALUE`, or a single value. The keys are validated later.
   private func parseEntry(_ value: String) -> JSONValue {
     guard self != .texts, value.contains(byte: "=") else {
       let key = [Self.files: "source", .networks: "name"][self]

@@ -84,9 +84,8 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     return project
   }
 
-  /// The stack, volume and network names that must not collide with others in the namespace, each
-  /// with its resource type for messages. The volumes and networks of a stack are checked in its
-  /// file instead.
+  /// The names that must be unique in the namespace, each with its resource type for messages: the
+  /// stack's name or, for a service without a stack, the names of its volumes and networks.
   var sharedNames: [(noun: String, name: String)] {
     if let stack { return [("stack", stack)] }
     return volumeNames.map { ("volume", $0) } + networkNames.map { ("network", $0) }

@@ -7,8 +7,8 @@ struct FreeNodeCapacity {
   private(set) var free: Resources
   private var podsLeft: Int64
   private var offered = Resources.zero
-  /// Whether a reservation pod on the node is being deleted. New offers wait until its capacity is
-  /// free, because offers would otherwise become smaller and smaller.
+  /// Whether a pod that reserves capacity for an offer is being deleted. New offers wait until its
+  /// capacity is free, because they would otherwise become smaller and smaller.
   private var isReleasing = false
 
   /// Returns the nodes whose free capacity may be offered now, sorted by name.
@@ -48,9 +48,8 @@ struct FreeNodeCapacity {
     podsLeft -= 1
   }
 
-  /// Whether a new offer could delay a pending pod that would fit on the node if the node had no
-  /// offers. Once all offers on the node have ended, the scheduler binds the pod before any newer
-  /// reservation pod.
+  /// Returns whether a new offer could delay a pending pod that would fit on the node without
+  /// offers. Once the current offers end, that pod is scheduled before the pods of newer offers.
   private func wouldOfferDelayPod(_ pod: ObservedPod, now: WallTime) -> Bool {
     let isOlder = pod.endOfCreationSecond.map { $0 <= now } ?? true
     return (offered != .zero || !isOlder) && (free + offered).covers(pod.requests)

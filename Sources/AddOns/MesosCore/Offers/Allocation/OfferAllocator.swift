@@ -1,7 +1,7 @@
 /// Chooses the framework that is offered a node's free resources.
 ///
-/// It chooses the lowest dominant share: Ghodsi et al., "Dominant Resource Fairness", NSDI 2011. As
-/// in Mesos, demand is not known, and an open offer counts toward the share.
+/// The lowest dominant share wins (Ghodsi et al., "Dominant Resource Fairness", NSDI 2011). As in
+/// Mesos, the frameworks' demand is unknown, and an open offer counts toward the share.
 struct OfferAllocator {
   let pool: Resources
   var candidates: [Candidate]

@@ -5,7 +5,7 @@ public import KubeClientCore
 import Objects
 public import ReconcilerKit
 
-/// Identifies an HTTP request to which a `Master` has not responded yet.
+/// Identifies an HTTP request to which a `MesosMaster` has not responded yet.
 public typealias CallID = UInt64
 
 /// The Mesos master as a state machine without I/O. Its inputs are calls and cluster objects, and
@@ -100,8 +100,8 @@ public struct MesosMaster: Controller {
     frameworks[id] = framework
   }
 
-  /// Creates offers for the free resources. Returns the times at which recently created pods stop
-  /// preventing offers.
+  /// Creates offers for the free resources. Returns the times at which to try again, because a
+  /// newly created pending pod prevents offers for up to a second.
   private mutating func createOffers(in cluster: OffersClusterSnapshot, now: WallTime) -> [WallTime]
   {
     let all = Array(frameworks.values)

@@ -4,9 +4,9 @@ import Base
 ///
 ///     reserving --(the scheduler binds its pod)--> open --(ACCEPT)--> accepted
 ///
-/// The pod is deleted when the offer is removed. An accepted offer is retained until the pods of
-/// its tasks exist. They have a higher priority than all waiting pods, so only they get the
-/// capacity.
+/// Each offer has a pod that reserves the resources, and is deleted with the offer. An accepted
+/// offer is retained until its tasks' pods exist. Their high priority ensures that they get the
+/// freed capacity.
 struct Offer {
   /// The offer ID, which is also the name of the reservation pod.
   let id: String

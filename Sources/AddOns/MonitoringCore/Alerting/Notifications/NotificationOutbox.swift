@@ -44,7 +44,7 @@ struct NotificationOutbox: Sendable {
     to current: [Labels: AlertGroup], for integration: ReceiverIntegration, externalURL: String,
     now: Int64
   ) -> Bool {
-    // Do not queue repeats for an integration that is down.
+    // Do not queue repeat notifications while earlier messages are undelivered.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
     for labels in Set(groups.keys).union(current.keys).sorted() where queuedBytes < Self.bytesMax {

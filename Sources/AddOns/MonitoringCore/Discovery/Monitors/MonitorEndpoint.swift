@@ -139,7 +139,7 @@ struct MonitorEndpoint {
     "ca", "cert", "keySecret", "serverName", "insecureSkipVerify",
   ]
 
-  /// The fields that have no effect. The first endpoint also reports those of the monitor itself.
+  /// The paths of the unsupported fields. The first endpoint includes those of the whole `spec`.
   var unsupportedFields: [String] {
     func fieldPathsOther(than known: Set<String>, in object: JSONValue?, at path: String)
       -> [String]

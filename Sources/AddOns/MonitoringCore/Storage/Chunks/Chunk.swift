@@ -1,12 +1,12 @@
 import Base
 import PromQL
 
-/// Up to 256 samples of one series, which can be read without any others.
+/// Up to 256 samples of one series. A chunk can be decoded without any other chunk.
 ///
 ///     first time, time span, length of the rest, number of runs, (step, count)..., values' bits
 ///
-/// All fields except the bits are varints. Times are runs of equal steps, so on-time scrapes need
-/// no space.
+/// All fields except the bits are varints. The steps between timestamps are run-length encoded, so
+/// evenly spaced timestamps need no additional space.
 struct Chunk {
   private(set) var codec = ValueCodec()
   private var count = 0

@@ -1,9 +1,9 @@
 /// Encodes the values of one chunk, each as its difference from a prediction based on the earlier
-/// values.
+/// values. `gamma` is the Elias gamma code, and a width is a number of bits.
 ///
-///     0                          the value has not changed
-///     1 gamma(width) bits        the prediction's error; its width is relative to the usual one
-///     1 gamma(255) unit 7 bits   a new unit, the width of the value in it, and that value
+///     0                              the value has not changed
+///     1 gamma(width) bits            the difference; the width is relative to the average width
+///     1 gamma(255) unit width bits   a new `SampleValueUnit`, and the value as a multiple of it
 ///
 /// The encoder and the decoder keep the same state. Logs are replayed by encoding their values
 /// again, so any change to the encoding choices needs a new file format version.

@@ -16,7 +16,7 @@ struct BlockSearch {
     let table: Range<Int>
   }
 
-  /// The rows of one encoded index that the matchers accept.
+  /// The series in one encoded label index that the matchers accept.
   private struct RowSelection {
     let index: Bytes
     let rows: [Int]

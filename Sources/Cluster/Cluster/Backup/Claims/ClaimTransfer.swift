@@ -170,8 +170,8 @@ struct ClaimTransfer {
     complete: (ClaimMove) async throws -> String
   ) async throws {
     var installed: [(item: ClaimMove, data: NodeDirectory.RestoredVolume)] = []
-    // Track whether only some claims have been replaced. A database must not start with tables and
-    // a log from different points in time.
+    // Track whether only some claims have been replaced, because a database must not start with
+    // data files and a write-ahead log from different points in time.
     let replacesSeveral = items.count > 1 && items.contains { $0.source == $0.target }
     var mayBeMixed = replacesSeveral && items.contains { $0.volume.transfer != nil }
     do {

@@ -38,8 +38,8 @@ struct PodsUsingClaims {
     var deleted: Set<String> = []
     while case let pods = try await list(), let first = pods.first {
       for pod in pods where deleted.insert(pod.meta.uid).inserted {
-        // A pod that sets `nodeName` bypasses the scheduler, so the block does not prevent it from
-        // starting.
+        // Fail if pods keep being recreated. A pod that sets `nodeName` bypasses the scheduler, so
+        // blocking the scheduling does not keep it from starting.
         guard deleted.count <= 3 * pods.count + 10, pod.meta.controller != nil else {
           throw CommandError(
             "new pods such as \(Self.displayName(of: pod)) are using the volume",

@@ -34,7 +34,7 @@ final class RehearsalServers {
     plan.apiServerFlags = plan.apiServerFlags.map {
       $0.hasPrefix(bytes: "--audit-log-path=") ? "--audit-log-path=/dev/null" : $0
     }
-    // A restore prompts for missing flag files, so only the rest of the backup is checked.
+    // A real restore asks the user for missing configuration files, so test without the flags.
     if !rehearsal.archive.missingFlagFiles(of: plan).isEmpty { plan.apiServerFlags = [] }
     (self.plan, self.rehearsal) = (plan, rehearsal)
   }

@@ -5,7 +5,8 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// Checks whether a server's cluster has a quorum and a connected node, for `RestoreConflict`.
+/// Checks whether this host's cluster has a quorum and a connected node. `RestoreConflict` uses the
+/// result to decide whether this host stops after a restore on another host.
 struct ClusterAvailabilityCheck {
   let directory: ClusterDirectory
   let loop: EventLoop

@@ -9,8 +9,8 @@ import StoreClient
 
 /// Writes the host list of a restored multi-host cluster to its store.
 ///
-/// The member listens only on loopback meanwhile. A host that read the old list would switch to
-/// servers that no longer exist.
+/// The store member listens only on loopback meanwhile, because a host that read the backup's list
+/// would switch to servers that no longer exist.
 struct HostListRestore {
   let plan: ClusterPlan
   let hosts: RestoredHosts
@@ -82,7 +82,7 @@ struct HostListRestore {
     }
   }
 
-  /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.
+  /// Stores this host's CAs if they are newer than the backup, because other hosts also use them.
   private func updateCAs(in store: HostStore) async throws {
     let (stored, revision) = try await store.sharedCAs()
     var restored = stored

@@ -28,7 +28,7 @@ extension ClusterDirectory {
       throw InvalidFlagError("--ignore-restore applies only to store and control plane hosts")
     }
     try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
-    // When a restore stops this host, earlier releases record that as a removal of the host.
+    // Undo the removal that earlier releases record when a restore stops this host.
     var history = try HostMembershipHistory(in: self)
     guard history.removed.contains(host.uid) else { return }
     history.forgetRemoval(of: host.uid)

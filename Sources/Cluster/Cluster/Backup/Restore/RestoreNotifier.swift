@@ -5,11 +5,11 @@ import EventLoop
 import JSON
 import Linux
 
-/// The message that a restored host sends to the store and control plane hosts that it replaces.
-/// `RestoreConflict` decides whether they stop.
+/// Notifies the store and control plane hosts that a restored host has replaced. `RestoreConflict`
+/// decides whether they stop.
 ///
 /// The message only names the restored host. The receiver verifies that host's certificate against
-/// the CA, and then queries whether it is still part of the cluster.
+/// the CA, and then asks it whether the receiver is still part of the cluster.
 struct RestoreNotifier {
   let directory: ClusterDirectory
   let loop: EventLoop

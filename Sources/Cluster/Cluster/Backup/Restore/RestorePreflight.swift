@@ -20,7 +20,7 @@ struct RestorePreflight {
     guard target.hosts != nil else { return try checkPorts() }
     let preflight = HostPreflight(plan: target.plan, directory: directory)
     try preflight.run(towards: nil)
-    // This is only a warning, because these nodes may no longer exist if their whole site was lost.
+    // Only warn about nodes in other subnets, because their whole site may have been lost.
     let routedNodes = try target.oldHosts.filter {
       try !$0.roles.isServer && !preflight.nonLocalPeerProblems($0.address).isEmpty
     }

@@ -96,8 +96,8 @@ struct RestoreTarget {
     return history
   }
 
-  /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the
-  /// backup.
+  /// Returns the host after the restore. `previous` is this host if `isExistingHost` is set, and
+  /// otherwise the host that wrote the backup.
   private static func restoredHost(_ values: FlagValues, after previous: Host, isExistingHost: Bool)
     throws
     -> Host

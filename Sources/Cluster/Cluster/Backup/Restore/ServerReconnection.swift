@@ -16,8 +16,8 @@ struct ServerReconnection {
 
   private var client: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
-  /// Implements `keelson up --server`. Pods keep running unless the host's member or its overlay is
-  /// outdated. Copies the server's API virtual IP into `start`.
+  /// Implements `keelson up --server`. Pods keep running unless this host's store member or overlay
+  /// network setting is outdated. Copies the server's API virtual IP into `start`.
   func run(_ values: FlagValues, start: inout ClusterStarter) async throws {
     guard values.isGiven("server") else { return }
     let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })
@@ -130,7 +130,7 @@ struct ServerReconnection {
     let processes = try ClusterProcesses(directory: directory)
     if let agent = try processes.process(HostMembership.hostAgentName) {
       try processes.requestRestart(agent, named: HostMembership.hostAgentName)
-      // The old process must not write the server list afterward.
+      // Wait for the old process to exit, so that it cannot overwrite the server list later.
       if agent.pid != Machine.processID { _ = try processes.terminate([agent], grace: .seconds(5)) }
     }
     return try processes.isSupervised()

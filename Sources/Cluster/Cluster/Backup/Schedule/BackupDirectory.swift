@@ -5,7 +5,7 @@ import Cryptography
 import EventLoop
 import Linux
 
-/// The directory in which a host keeps one series of automatic backups.
+/// The directory in which a host keeps the automatic backups of one `BackupSeries`.
 struct BackupDirectory {
   let path: String
   let series: BackupSeries
@@ -56,8 +56,7 @@ struct BackupDirectory {
 }
 
 extension ClusterDirectory {
-  /// The default directory for automatic backups. It is one of the `nonClusterPaths`, so a purge keeps
-  /// it if it is older than the cluster.
+  /// The default directory for automatic backups. A purge keeps it if it is older than the cluster.
   var backups: String { path + "/backups" }
 
   /// Returns whether a purge keeps the backups, and prints the result. `isForced` always keeps

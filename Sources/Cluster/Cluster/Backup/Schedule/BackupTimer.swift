@@ -34,7 +34,7 @@ final class BackupTimer {
       program.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
       program.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
       program.deathSignal = .kill
-      // The supervisor reaps all of its children.
+      // There is no need to wait for the process, because the supervisor reaps all its children.
       _ = try Process.spawn(program)
     } catch {
       logger.error("failed to start a scheduled backup", ["error": "\(error)"])

@@ -23,7 +23,7 @@ struct ScheduledBackup {
   /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
   /// for a running one.
   func run(isForced: Bool) async throws -> HostBackupStatus.Success? {
-    // Do not run during an unfinished restore, which has not paused the uploads yet.
+    // Do not run during an unfinished restore, which may still have to pause backup uploads.
     try directory.requireNoInterruptedRestore()
     let lock = try Files.open(lockFile, [.write, .create])
     defer { extendLifetime(lock) }
@@ -52,8 +52,8 @@ struct ScheduledBackup {
     }
   }
 
-  /// Publishes this host's state in a restored store. On a new host, it also pauses the use of
-  /// destinations that the original cluster may still be using.
+  /// Writes this host's backup status to a restored store. On a new host, it also pauses backups to
+  /// the configured destinations, because the original cluster may still be using them.
   func continueAfterRestore(isNewHost: Bool) async throws {
     var stored = try await StoredBackupSettings(from: access)
     if isNewHost, stored.settings.s3 != nil || stored.settings.directory != nil {
@@ -67,7 +67,7 @@ struct ScheduledBackup {
     await writeStatusToStore(schedule.record)
   }
 
-  /// Whether a backup holds the lock. The saved schedule lists a running backup as interrupted.
+  /// Whether a backup is running. The saved state cannot distinguish that from an interruption.
   var isRunning: Bool { (try? Files.open(lockFile, .read).tryLock(exclusive: false)) == false }
 
   /// Returns this host's saved schedule state, or a new state if the file is missing or corrupt.

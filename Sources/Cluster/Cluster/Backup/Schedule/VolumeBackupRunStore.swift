@@ -35,7 +35,7 @@ struct VolumeBackupRunStore {
     return response.succeeded
   }
 
-  /// After a failure, restores the previous `VolumeBackupRun`, so that another host retries.
+  /// Marks the run as finished or, after a failure, reverts it so that another host retries.
   func recordResult(hasSucceeded: Bool) async {
     guard var ownRun else { return }
     ownRun.isFinished = true

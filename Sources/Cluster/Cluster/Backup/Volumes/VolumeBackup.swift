@@ -61,8 +61,8 @@ struct VolumeBackup {
   ) throws {
     var remaining = volumes
     while let first = remaining.first {
-      // Count failures too, so that the number of a failed copy is not reused. That copy leaves an
-      // incomplete entry in the archive.
+      // Include failed copies in the entry number, because each leaves an incomplete entry in the
+      // archive, whose number must not be reused.
       let part = index.volumes.count + index.failures.count + 1
       var affected = remaining.map(\.name)
       do {
@@ -156,7 +156,7 @@ extension OmittedVolumes {
 }
 
 extension ClusterBackup {
-  /// `replacesCopy` indicates that the archive will replace a copy at a location other than `path`.
+  /// Writes the backup. Set `replacesCopy` if it will overwrite a backup elsewhere, such as in S3.
   func write(to path: String, includingVolumes: Bool, replacesCopy: Bool = false) async throws
     -> BackupArchive
   {

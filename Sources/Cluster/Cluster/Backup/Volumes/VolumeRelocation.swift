@@ -16,7 +16,7 @@ struct VolumeRelocation {
   let node: String
   let data: NodeDirectory.RestoredVolume
   let steps: StepPrinter
-  /// The ID of the `ClaimTransfer` that must still be blocking the scheduling of the volume's pods.
+  /// The ID of the requesting `ClaimTransfer`. The update fails unless it still blocks new pods.
   var transfer: String?
 
   func run(_ access: DirectObjectClient) async throws {

@@ -11,8 +11,8 @@ import Netlink
 import NodeNetwork
 import StoreClient
 
-/// Performs the steps of a `HostReconfigurationPlan` at the beginning of `keelson up`. The rest of the start
-/// then issues the certificates, adds the store member and starts the components.
+/// Performs the steps of a `HostReconfigurationPlan` at the beginning of `keelson up`, which then
+/// issues the certificates, adds the store member and starts the components.
 struct HostChangeRunner {
   let start: ClusterStarter
 
@@ -211,7 +211,7 @@ struct HostChangeRunner {
           && ProcessCommandLine(processes.process(row.name))?.hasSameFlags(of: row) == true
     }
     try directory.withFilesLocked { try files.write(retainedTable, of: new) }
-    // SIGHUP makes the supervisor reload, so that it stops supervising the removed rows.
+    // SIGHUP makes the supervisor reload its table, so that it does not restart removed processes.
     if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
     let stopped = currentTable.rows.filter { retainedTable[$0.name] == nil }
     for row in stopped where row.isPod {

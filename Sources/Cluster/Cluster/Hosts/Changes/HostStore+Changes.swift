@@ -9,8 +9,8 @@ import Objects
 import StoreClient
 
 extension HostStore {
-  /// Changes a host's store member and record to the address and roles of `desired`, and returns
-  /// the record. The caller must have authorized the change. Safe to repeat after an interruption.
+  /// Gives a host the address and roles of `desired`, updates its store member, and returns the
+  /// stored host. The caller must have authorized the change. Safe to repeat after an interruption.
   func changeHost(
     to desired: Host, in plan: ClusterPlan, historyIn directory: ClusterDirectory, loop: EventLoop
   ) async throws -> Host {
@@ -24,8 +24,8 @@ extension HostStore {
       throw HostChangeError.notRegistered(desired.name)
     }
     let dropped = current.roles.subtracting(desired.roles)
-    // Skip the check for a newer generation, which means that the host had already made this change
-    // before the store was restored.
+    // Skip the checks if `desired` has a newer generation. The host then made this change earlier,
+    // and a restore of the store has reverted it.
     if dropped.contains(.node), desired.generation <= current.generation {
       try await requireUnused(node: desired.name)
     }
@@ -101,7 +101,7 @@ extension ClusterPlan {
   var reservedAddresses: ReservedAddresses {
     let names = (membership?.apiNames ?? []).map { IPv4Address($0) }
     let hostAddress = membership?.host.address
-    // A user may have listed a control plane host's own address in --tls-san.
+    // Exclude this host's own address, which a user may have listed in --tls-san.
     let api = (names + [membership?.apiAddress]).compactMap(\.self).filter { $0 != hostAddress }
     return ReservedAddresses(
       api.map { IPv4Range($0, prefixLength: 32) }

@@ -14,7 +14,7 @@ import StoreClient
 ///     watch of /cluster/ --> servers.json, authorities.json --\
 ///     clock ---------------------------------------------------+--> certificates, command lines
 ///
-/// The second stage depends only on the files, so it also works without the store.
+/// Certificates and command lines depend only on these files, so they do not need the store.
 actor HostAgent: LoopActor {
   nonisolated let loop: EventLoop
   private let directory: ClusterDirectory
@@ -164,7 +164,7 @@ actor HostAgent: LoopActor {
 
   // MARK: - The store
 
-  /// Returns when the store's members have changed, which requires a new client.
+  /// Watches the store. Returns when its members have changed, which requires a new client.
   private func watchStore() async throws {
     let plan = try ClusterPlan.readExisting(in: directory)
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
@@ -293,7 +293,7 @@ actor HostAgent: LoopActor {
     try HostMembership.saveServers(servers, in: directory)
     updatePeers?(servers.hosts(with: .controlPlane, excluding: localHost.name).map(\.address))
     triggerJob(.processes)
-    // The kubeconfig lists the API servers.
+    // The certificate job also rewrites the kubeconfig, which lists the API servers.
     triggerJob(.certificates)
   }
 

@@ -50,8 +50,8 @@ struct APIVirtualIP {
   }
 }
 
-/// Runs the `VirtualIPElection` for the API virtual IP. Claims are sent over UDP, encrypted with
-/// the cluster key.
+/// Runs the `VirtualIPElection` for the API virtual IP. Its heartbeats (claims) are sent over UDP,
+/// encrypted with the key that control plane hosts share.
 ///
 /// It has its own thread, because the host agent blocks on file locks and disk syncs. After a
 /// second without claims, another host takes over the address, which resets all client connections.
@@ -183,8 +183,8 @@ final class VirtualIPElector {
 
   private func syncAddress() {
     do throws(Errno) {
-      // Keep announcing the address only while ready. If a partition also blocks ARP, clients must
-      // prefer the holder that can reach the store.
+      // Repeat ARP announcements only while the API server is ready. In a partition, two hosts may
+      // hold the address, and clients must prefer the one that can reach the store.
       let announces = isReady || ticks < Self.ticksPerProbe
       if election.isHolder {
         try virtualIP.assign(announces: announces)

@@ -84,7 +84,7 @@ struct BootstrapClient {
     try await renewCertificates(plan, replacesCAs: false).count
   }
 
-  /// Returns the number of new certificates, and the response.
+  /// Renews the certificates, and returns their number and the server's response.
   func renewCertificates(_ plan: ClusterPlan, replacesCAs: Bool) async throws -> (
     count: Int, response: JSONValue
   ) {

@@ -28,7 +28,7 @@ final class BootstrapListener: PlainHTTPDelegate {
       trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true
-    // Each call checks the host list, and a removed host must be able to learn of its removal here.
+    // Each request is authorized separately, and a removed host must be able to learn its status.
     settings.ignoresDenyList = true
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = Self.bodyBytesMax
@@ -61,7 +61,7 @@ final class BootstrapListener: PlainHTTPDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // The response is discarded when it is ready.
+    // Nothing is cancelled. The response is discarded when it is ready.
   }
 
   var grpcRejectionMessage: String { "this port serves only keelson join" }

@@ -183,8 +183,8 @@ struct BootstrapServer: Sendable {
         throw Rejection(message: "a token that replaces a host cannot change roles")
       }
     } else if desired.roles != current.roles {
-      // Allow a change to a worker node without a token if the host had already made it, because a
-      // restore may have reverted the change.
+      // Allow a demotion to a worker node without a token if the host has already made that change,
+      // because a restore of the store may have reverted it.
       guard desired.roles == .node, desired.generation > current.generation else {
         throw HostChangeError.tokenRequired(desired.roles)
       }

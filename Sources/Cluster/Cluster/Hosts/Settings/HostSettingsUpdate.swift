@@ -6,7 +6,7 @@ import EventLoop
 import JSON
 import Linux
 
-/// The host agent's job that applies the cluster settings, and keeps its report up to date.
+/// The host agent's job that applies the cluster settings, and reports the result in the store.
 struct HostSettingsUpdate {
   private let plan: ClusterPlan
   private let host: Host
@@ -46,8 +46,8 @@ struct HostSettingsUpdate {
           applied.settings.differences(with: values, inherited: applied.inherited).overrides
       } else if rollout.mayStart(host) {
         attempt = try await applySettings(updating: &report)
-        // The records were out of date. Do not save a report that is based on them, because it
-        // could overwrite this host's failure report.
+        // `records` was stale. Do not save a report that is based on it, because that could
+        // overwrite a failure that this host has reported.
         if attempt == nil { return nil }
       }
     }
