@@ -145,7 +145,7 @@ final class GzipResponseCompressor {
   private func applyBackpressure(_ id: RequestID, _ pending: PendingResponse) {
     let mustWait =
       !pending.isComplete && (pending.isClientBehind || pending.backlog.count >= Limits.sliceBytes)
-    // Each `congested` event also signals progress, which resets the timeout in `APICore`.
+    // Repeat `congested`, because each event resets the slow client timeout in `APICore`.
     if mustWait {
       notifyCore(.congested(id))
     } else if pending.isCorePaused {

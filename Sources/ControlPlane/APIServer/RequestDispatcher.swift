@@ -14,7 +14,7 @@ final class RequestDispatcher {
   /// Larger request bodies are rejected with 413, as in kube-apiserver.
   static let bodyBytesMax = 3 << 20
   private static let get: Bytes = "GET"
-  /// The interval for checking slow clients. It is a fraction of the timeout in `APICore`.
+  /// The interval for checking slow clients. It is a fraction of `APICore`'s `stallTimeout`.
   private static let progressCheckInterval = Duration.seconds(5)
 
   private let loop: EventLoop

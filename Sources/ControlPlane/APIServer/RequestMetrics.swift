@@ -182,7 +182,7 @@ final class RequestMetrics {
     return histogram
   }
 
-  /// Returns the service level indicator, from which kube-prometheus computes the availability.
+  /// Returns the SLI latency histogram, from which kube-prometheus computes the availability.
   private func sliHistogram(_ series: Series) -> Histogram {
     if let known = series.indicator { return known }
     let histogram = registry.histogram(

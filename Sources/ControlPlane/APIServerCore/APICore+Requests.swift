@@ -47,7 +47,7 @@ extension APICore {
 
   /// Runs the handlers for the request and performs the action that they return.
   mutating func runRequestHandlers(_ id: RequestID) {
-    // Removing the request's state avoids a copy, which would cost as much as many handlers do.
+    // Move the state out of the table, because copying it would cost as much as a typical handler.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
     runRequestHandlers(exchange)
   }
@@ -65,7 +65,7 @@ extension APICore {
       }
       verdict = decided
     } catch {
-      // A request rejected by a stale cache may be valid against the store.
+      // A rejection may be due to a stale cache, so refresh the cache before it becomes final.
       if exchange.isFresh || RequestRouter.isErrorIndependentOfCache(error) {
         return sendFinalResponse(id, error.response, exchange.warnings)
       }
@@ -251,7 +251,7 @@ extension APICore {
   /// resumed when it reaches the front.
   private mutating func acquireWriteSlot(_ id: RequestID, _ commit: PendingCommit) -> Bool {
     var contended = commit.contendedKey
-    // Repeated conflicts show that many requests write the same object.
+    // Queue the request after repeated conflicts, which show that many requests write the object.
     if contended == nil, case .respond = commit.then, exchanges[id]?.conflictCount ?? 0 >= 2 {
       contended = commit.transaction.writes.first?.key
     }

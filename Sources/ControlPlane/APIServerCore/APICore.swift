@@ -142,7 +142,7 @@ public struct APICore: Core, Sendable {
   var briefWaiters: [RequestID] = []
   /// The watches that resume from a revision whose changes are still being loaded.
   var awaitingBackfill: [RequestID] = []
-  /// When to load the past changes even if no watch needs them. Nil once loading has started.
+  /// When to load the changes from before startup, even if no watch needs them. Nil once started.
   private var backfillDue: Instant?
   /// How long to wait before loading past changes, so that the first requests after startup have
   /// priority.

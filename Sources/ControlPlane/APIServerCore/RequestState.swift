@@ -45,7 +45,7 @@ public struct RequestState: Sendable {
   var list: ListProgress?
   /// The progress of matching a list's selector against the cached objects.
   @IndirectOptional var selection: IncrementalListScan?
-  /// The response format for a single object. It is cached because the handler runs twice.
+  /// The response format for a single object. It is cached because the handler may run again.
   var representation: ResponseFormat?
 
   /// The request info with its custom resource resolved. The resource may change while the request
@@ -130,7 +130,7 @@ public indirect enum HandlerAction: Sendable {
   case callShell(ShellRequest)
   /// Runs the handler again after the next fetch of the OIDC issuer's keys.
   case awaitKeys
-  /// Runs the handler again with this selection, after other requests have had their time slices.
+  /// Runs the handler again to continue this scan, after other requests have had time slices.
   case select(IncrementalListScan)
   /// Responds with a list, streamed in slices if it is large.
   case list(ListStream)

@@ -7,7 +7,7 @@ public struct AdmissionContext: Sendable {
   /// The user who writes, as an authentication/v1 UserInfo. If nil, the registry's writer is used.
   public var user: JSONValue?
   /// Set only in an API server. Elsewhere, a write that needs it fails with
-  /// `Rejection.needsAPIServer`.
+  /// `WriteRejection.needsAPIServer`.
   public var server: ServerInputs?
   /// The kinds whose objects are all in the cache. A policy with params of these kinds needs no API
   /// server.

@@ -12,8 +12,8 @@ public struct AdmittedPodCache: Sendable {
     (self.submitted, self.prepared) = (submitted, prepared)
   }
 
-  /// Returns the prepared form of another pod, still with this pod's uid, or nil if the other pod
-  /// is not a replica of this one.
+  /// Returns the admitted form of `pod`, which still has the cached pod's uid, or nil if `pod` is
+  /// not a replica of the cached pod.
   public mutating func admittedReplica(for pod: JSONObject) -> JSONObject? {
     let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(submitted).metadata)
     var renamed = pod
@@ -35,7 +35,7 @@ public struct AdmittedPodCache: Sendable {
       && [name, other].allSatisfy { $0.utf8.suffix(5).allSatisfy(\.isLowerOrDigit) }
   }
 
-  /// Encodes the large parts once for all replicas.
+  /// Encodes the large parts of the pod's JSON once for all replicas.
   private mutating func cacheEncodings() {
     prepared.editMember("spec") { $0 = $0.withText }
     prepared.editMember("metadata") { meta in

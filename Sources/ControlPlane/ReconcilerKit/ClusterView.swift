@@ -224,7 +224,7 @@ public struct ClusterView: Sendable {
     return byCollection[.objects(.event)]?.objects(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
-  /// Returns the records of a Service's EndpointSlices.
+  /// Returns the values under `/network/` that describe a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
     byCollection[.network]?.objects(
       withPrefix: NetworkRecordKey.endpoints(service, slice: "").bytes)

@@ -3,16 +3,16 @@ public import JSON
 public import Objects
 import Schemas
 
-/// The compares and writes of one store Txn, before a component adds its leader fence.
+/// The compares and writes of one store Txn, without the compares that check for leadership.
 public struct ObjectTransaction: Hashable, Sendable {
   /// The conditions that must all hold. Contains no duplicates.
   public var compares: [Precondition]
-  /// Empty if the step changes nothing, in which case no Txn is sent.
+  /// Empty if the `WriteStep` changes nothing, in which case no Txn is sent.
   public var writes: [Write]
   /// The API objects as they are after the writes, for use in responses. A deleted object has its
   /// final state.
   public private(set) var writtenObjects: [WrittenObject] = []
-  /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
+  /// The writes that can be reapplied to a newer value. They are also in `compares` and `writes`.
   public var sharedUpdates: [SharedKeyUpdate] = []
 
   public var notes = AdmissionWarningsAndAnnotations()

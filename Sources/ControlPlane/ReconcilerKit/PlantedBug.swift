@@ -4,7 +4,7 @@ public import Base
 public enum PlantedBug: String, PlantableBug {
   /// No transaction compares the component's election key.
   case noFence = "no-fence"
-  /// The fence checks only the component's own election key, not those of older candidates.
+  /// A transaction compares only the component's own election key, not those of older candidates.
   case fenceWithoutRange = "fence-without-range"
   /// A key is reconciled again before the informers have seen its last commit.
   case planBeforeOwnCommit = "plan-before-own-commit"

@@ -1,8 +1,8 @@
 public import JSON
 public import Objects
 
-/// An addition to a key that many unrelated transactions write: usage charged to a quota, or pods
-/// added to a grant. It can be applied to a newer value of the key than it was computed from.
+/// An addition to a key that many unrelated transactions write: usage added to a quota, or pods
+/// added to a node's read permission. It can be reapplied to a newer value of the key (rebased).
 public struct SharedKeyUpdate: Hashable, Sendable {
   public let key: StoreKey
   /// The key's value that the update was computed from; empty if the key did not exist.

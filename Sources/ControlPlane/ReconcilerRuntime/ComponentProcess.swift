@@ -20,8 +20,8 @@ public final class ComponentProcess {
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
-  /// The CPU time limit for one key. All reconcilers share a thread, and their lease expires before
-  /// this limit.
+  /// The CPU time limit for reconciling one key. All reconcilers share a thread, so their election
+  /// lease has already expired by then.
   private static let keySecondsMax: Int32 = 10
 
   /// Runs an external call, and delivers its outcome on the loop's thread.

@@ -5,8 +5,8 @@ import ReconcilerKit
 public import Registry
 public import Transport
 
-/// Sends steps to the API servers for admission, concurrently. Connects on first use. All methods
-/// must be called on the loop's thread.
+/// Sends planned writes to the API servers for admission, concurrently. Connects on first use. All
+/// methods must be called on the loop's thread.
 public final class RemoteAdmissionClient {
   /// The API servers. The first one is currently in use.
   private var servers: [Endpoint]

@@ -1,7 +1,7 @@
 public import JSON
 
-/// Merges the store's certificate roles during an upgrade: adds the permissions that this version
-/// needs, and preserves an administrator's changes to the earlier version's roles.
+/// Merges the store's certificate roles during an upgrade: adds the permissions that the new
+/// release needs, and preserves an administrator's changes to the earlier release's roles.
 public struct CertificateRolesMerge {
   let defaults: [JSONValue]
   let previousDefaults: [JSONValue]
@@ -11,9 +11,9 @@ public struct CertificateRolesMerge {
     self.previousDefaults = previousDefaults
   }
 
-  /// Returns this version's roles if the current ones are unmodified. Otherwise returns the current
-  /// roles, plus the missing roles and the permissions that are new in this version. Permissions
-  /// that an administrator removed stay removed.
+  /// Returns the new release's roles if the current ones are unmodified. Otherwise returns the
+  /// current roles, plus the missing roles and the permissions that are new in that release.
+  /// Permissions that an administrator removed stay removed.
   public func mergedRoles(replacing current: [JSONValue]) -> [JSONValue] {
     if current == previousDefaults { return defaults }
     let names = Set(current.compactMap { $0["name"]?.string })

@@ -48,7 +48,7 @@ public struct ReconcilerStatus: Equatable, Sendable {
 
 public struct InformerStatus: Equatable, Sendable {
   public var collection: KeyCollection
-  /// False while a cold standby does not watch the collection.
+  /// False while this process is a standby that watches only the elections.
   public var isWatched: Bool
   public var hasSynced: Bool
   /// The revision up to which the cache has all changes.

@@ -282,7 +282,7 @@ extension ControlComponent {
     let index = commit.reconciler
     let isFenced = isRejectedByFence(commit, result)
     updateCounters(result, isFenced: isFenced, for: index)
-    // A commit from an earlier term can be ignored, because its fence protects it.
+    // Ignore a commit from an earlier leadership term, because it compared the old election key.
     guard commit.term == runners[index].term, var run = runners[index][run: commit.key] else {
       return
     }
@@ -302,7 +302,7 @@ extension ControlComponent {
       }
       if isStandby { lastStandbyConflict = now.instant }
       run.recordStepFailure()
-      // A conflict on a shared key is not caused by this plan, so it is retried without backoff.
+      // Conflicts on a quota or other shared key are expected, so retry without backoff.
       if commit.ticket.isShared { run.shouldRequeue = true }
       // Retry only after the informers have caught up with the store.
       let revision = response.header?.revision ?? 0

@@ -67,8 +67,8 @@ extension ControlComponent {
     }
     log("unreadable key in the store", fields)
     let empty = StoredObject(value, at: key, json: JSONObject())
-    // Reconcilers derive these keys from API objects, so they overwrite an empty substitute with
-    // the correct value.
+    // Return an empty value for keys that reconcilers derive from API objects, so that they
+    // overwrite it with the correct one.
     if case .desiredPod = key { return empty }
     if case .desiredIngress = key { return empty }
     if case .policy = key { return empty }

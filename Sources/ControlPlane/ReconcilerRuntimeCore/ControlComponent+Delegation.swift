@@ -9,8 +9,8 @@ public struct RemoteAdmissionRequestID: Hashable, Sendable {
   fileprivate let step: WriteStep
 }
 
-/// Sends steps to an API server for admission. Each counts as a Txn in flight, so a sequential plan
-/// waits for it. The admitted step becomes the plan's next step, and is committed like any other.
+/// Sends a plan's `WriteStep`s to an API server for admission. Each counts as a Txn in flight, so a
+/// sequential plan waits for it. Once admitted, it is committed next, like any other.
 extension ControlComponent {
   mutating func delegateAdmission(_ step: WriteStep, for key: WorkKey, of index: Int) {
     runners[index].inFlight += 1
@@ -40,7 +40,7 @@ extension ControlComponent {
     case .rejected(let rejection): recordRejection(rejection, in: &run, of: index)
     }
     runners[index][run: key] = run
-    // Before `step` returns, `reconcileQueuedKeys` sends the remaining steps or finishes the plan.
+    // `reconcileQueuedKeys` sends the plan's remaining writes or finishes it in this iteration.
     if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }
 }

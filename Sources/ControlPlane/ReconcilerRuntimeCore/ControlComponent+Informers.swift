@@ -8,7 +8,7 @@ import ReconcilerKit
 extension ControlComponent {
   mutating func handleWatchDelivery(_ watch: StoreWatchID, _ delivery: StoreWatchDelivery) {
     let isElection = informerOfCollection[.candidates].map { informers[$0].watch == watch } == true
-    // A delivery without events may be the response to a progress request, so it is not merged.
+    // Do not buffer a delivery without events, because it may answer a progress request.
     if case .events(let revision, let events) = delivery, !events.isEmpty, !isElection, isStandby {
       return bufferedEvents.append(events, upTo: revision, of: watch)
     }
@@ -193,8 +193,8 @@ extension ControlComponent {
     return !elections.isEmpty && !elections.contains(where: \.isLeading)
   }
 
-  /// How long a standby waits before it reconciles a key. A conflict shows that the leader is slow,
-  /// not dead. Duplicate work would slow it further, so the standby then waits longer.
+  /// How long a standby waits before it reconciles a key. It waits longer after a write conflict,
+  /// which shows that the leader is running but slow, because duplicate work would slow it further.
   private var standbyDelay: Duration {
     let isLeaderBusy = lastStandbyConflict.map { now.instant < $0 + .seconds(10) } ?? false
     return configuration.standbyDelay * (isLeaderBusy ? 5 : 1)

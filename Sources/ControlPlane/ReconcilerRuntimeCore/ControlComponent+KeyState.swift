@@ -67,8 +67,7 @@ extension ControlComponent {
 }
 
 extension ReconcilerRunner {
-  /// Stores the saved state of an executed plan, and drops the responses that the plan has
-  /// consumed.
+  /// Stores the `savedState` of an executed plan, and drops the responses that it has consumed.
   mutating func saveState(_ context: PlanContext, for key: WorkKey) {
     guard context.savedState != nil || !keyStates.isEmpty else { return }
     var keyState = keyStates[key] ?? WorkKeyState()

@@ -25,7 +25,8 @@ extension ControlComponent {
         object: object, reason: reason, message: message, expiry: now.instant + .seconds(60)))
   }
 
-  /// A standby sees the same faults as the leader, so its warnings expire unless it takes over.
+  /// Writes the queued Events. A standby sees the same faults as the leader, so its warnings expire
+  /// unwritten unless it takes over.
   mutating func sendWarnings() {
     guard !warnings.isEmpty, !isStandby, runners.contains(where: \.isActive) else { return }
     while let warning = warnings.first {

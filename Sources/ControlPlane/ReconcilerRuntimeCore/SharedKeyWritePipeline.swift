@@ -5,14 +5,14 @@ import Objects
 public import ReconcilerKit
 import Registry
 
-/// Lets one process have many transactions in flight that all update the same quota or grant.
+/// Lets one process have many transactions in flight that all update the same key, such as a quota.
 ///
 /// If each compared the revision that it read, only one would succeed per round trip. Instead, a
 /// transaction is rebased onto the value that its predecessor writes, and compares that value. If
 /// the predecessor fails or another process writes in between, the compare fails and the caller
 /// retries, so the store still checks every update against the key's current state.
 public struct SharedKeyWritePipeline: Sendable {
-  /// Identifies a transaction in `complete`.
+  /// Identifies a transaction in `completeTransaction`.
   public struct TransactionHandle: Hashable, Sendable {
     fileprivate var positions: [PendingUpdatePosition] = []
     /// Whether the transaction updates a shared key, so that conflicts are to be expected.
@@ -37,8 +37,8 @@ public struct SharedKeyWritePipeline: Sendable {
     var roundTrips = 0
   }
 
-  /// The maximum number of round trips in one chain. It is limited because other processes cannot
-  /// update the key while a chain continues.
+  /// The maximum number of round trips in one chain of consecutive updates. It is limited because
+  /// other processes cannot update the key while a chain continues.
   private static let roundTripsMax = 16
   /// The maximum size of a rebased request. The values that rebasing adds to the compares must not
   /// push it over the store's size limit.
@@ -50,7 +50,7 @@ public struct SharedKeyWritePipeline: Sendable {
   public init() {}
 
   /// Rebases the shared updates in a transaction's request. Send requests in the order of these
-  /// calls, and call `complete` once for each.
+  /// calls, and call `completeTransaction` once for each.
   public mutating func rebaseSharedUpdates(
     _ request: inout TxnRequest, of transaction: ObjectTransaction, in view: ClusterView
   ) -> TransactionHandle {

@@ -61,8 +61,8 @@ extension StoredObject {
   private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool
   {
     guard case .object(let object) = key else { return false }
-    // A CRD's tree is ten times the size of its text, and `APIResourceRegistry` caches the parts that are
-    // used.
+    // A parsed CRD is ten times the size of its text, and `APIResourceRegistry` caches the parts
+    // that are used.
     return (value.count <= textBytesMax || object.kind == .customResourceDefinition)
       && kinds.contains(object.kind)
   }
@@ -73,7 +73,7 @@ extension StoredObject {
     switch key {
     case .heartbeat, .candidate, .record: return JSONObject()
     case .grant:
-      // A grant that an administrator created may have any value, and is still valid.
+      // An administrator may create a node's read permission key with any value.
       return (try? JSONValue(parsing: kv.value).object) ?? JSONObject()
     // The registry encodes an empty object as an empty value.
     case .desiredPod, .actualPod, .actualNode, .actualProxy, .actualBalancer, .desiredIngress,

@@ -11,8 +11,8 @@ import StoreServer
 /// The cluster supervisor. It runs the processes of `run/processes.json` as `ProcessSupervision`
 /// decides, adopts those that an earlier supervisor left running, and renews their certificates.
 ///
-/// SIGTERM stops only the supervisor: `keelson down` stops the processes. At SIGHUP it executes the
-/// table's program, and so keeps its PID for systemd.
+/// SIGTERM stops only the supervisor: `keelson down` stops the processes. On SIGHUP it replaces
+/// itself with the program named in that file, and so keeps its PID for systemd.
 final class ClusterSupervisor {
   private let directory: ClusterDirectory
   private let loop: EventLoop
@@ -147,8 +147,8 @@ final class ClusterSupervisor {
     for timer in timers { timer.cancel() }
   }
 
-  /// Repairs the bridge's nftables table. The bridge belongs to no node, so no proxy or agent
-  /// maintains it.
+  /// Repairs the pod routes and the nftables table of the bridge between this host's nodes. The
+  /// bridge belongs to no node, so no proxy or node agent maintains it.
   private func repairNetwork() {
     updatePodRoutes()
     do {
@@ -215,7 +215,7 @@ final class ClusterSupervisor {
     guard let program else { return }
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
-    // The new binary keeps the PID, and may be of a release that writes no heartbeat.
+    // The new binary keeps the PID, but its release may never update the heartbeat file.
     heartbeat.remove()
     let error = Process.exec([program, "supervise", "--dir", directory.path])
     logger.error(
@@ -389,8 +389,8 @@ final class ClusterSupervisor {
       let pid = gated.pid
       guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
       let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: bootID)
-      // Record the process before it runs, so that a later supervisor finds it and does not start a
-      // duplicate.
+      // Write the PID file before the process runs, so that a later supervisor finds the process
+      // and does not start a duplicate.
       try Files.replace(directory.pidFile(of: name), with: identity.line)
       processes[name]?.pid = try gated.resume().pid
       logger.info("process started", ["process": name, "pid": pid])

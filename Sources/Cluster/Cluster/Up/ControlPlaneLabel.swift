@@ -33,8 +33,8 @@ struct ControlPlaneLabel {
     }
   }
 
-  /// Adds the label whenever this host's Node is registered again. Returns nil immediately if the
-  /// Node needs no label, and zero when the store's members have changed.
+  /// Adds the label whenever this host's Node is registered again. Returns the delay before the
+  /// next call: nil if the Node needs no label, or zero once the store's members have changed.
   func ensureLabel(in directory: ClusterDirectory) async throws -> Duration? {
     let plan = try ClusterPlan.readExisting(in: directory)
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {

@@ -54,8 +54,8 @@ enum DefaultCertificateRoles {
       } + electionPermissions(BuiltInReconcilers.schedulerReconcilers()))
 
   /// The API server accesses all API objects (RBAC restricts each user), Service IP allocations and
-  /// the elections. Its dashboard stores sessions and reads the nodes' keys for `keelson why`. Its
-  /// history stores an encryption key and its purges.
+  /// the elections. Its dashboard stores sessions and reads the nodes' keys for `keelson why`. The
+  /// cluster history stores its encryption key and purge requests under `/history/`.
   private static let apiServer = role(
     "apiserver",
     [

@@ -3,8 +3,8 @@ import CommandKit
 import JSON
 import Linux
 
-/// Writes the files that are derived from a host's plan: the process table and the store client
-/// configuration.
+/// Writes the files that are derived from a host's `ClusterPlan`: the process table and the store
+/// client configuration.
 struct DerivedClusterFiles {
   let directory: ClusterDirectory
 

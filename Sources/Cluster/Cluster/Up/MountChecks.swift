@@ -6,7 +6,7 @@ import Linux
 /// Checks that prevent writes to the root file system while the intended file system is not
 /// mounted.
 enum MountChecks {
-  /// Throws if /etc/fstab has a file system for the path that is not mounted.
+  /// Throws if /etc/fstab lists a file system that contains the path and is not mounted.
   static func requireMounted(_ path: String, for operation: String) throws {
     let table = FileSystemTable((try? Files.read("/etc/fstab").text) ?? "")
     let expected = try [path, resolvedDirectory(path)].flatMap(table.mountPoints(containing:))

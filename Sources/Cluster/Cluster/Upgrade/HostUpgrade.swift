@@ -63,7 +63,7 @@ struct HostUpgrade {
       name: row.name, running: running, row: row, runsOtherProgram: runsOtherProgram)
   }
 
-  /// `table` is the desired process table, or nil for that of this binary.
+  /// `table` is the desired process table, or nil for the one that this binary generates.
   func makeUpgradePlan(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws
     -> UpgradePlan
   {

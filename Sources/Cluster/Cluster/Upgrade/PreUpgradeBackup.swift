@@ -50,7 +50,7 @@ struct PreUpgradeBackup {
       }
       steps.printStep("backup", "saved in \(path)")
     } catch StoreError.status(let status) where status.code == Self.unimplemented {
-      // Such a store gains backup support only through the upgrade.
+      // A store that cannot write snapshots needs this upgrade, so do not block it.
       steps.printStep("backup", "skipped: the running store is too old to write snapshots")
     } catch {
       throw CommandError(

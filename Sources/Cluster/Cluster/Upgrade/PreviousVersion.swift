@@ -9,11 +9,11 @@ struct PreviousVersion {
 
   var program: KeelsonExecutable { KeelsonExecutable(directory.previous + "/keelson") }
   private var tableFile: String { directory.previous + "/processes.json" }
-  /// The file that identifies the new executable for which the previous version was saved.
+  /// The file that identifies the executable that replaces the saved version.
   private var successorFile: String { directory.previous + "/successor" }
 
-  /// Copies the executable from a running process, because a package has already replaced the file.
-  /// Returns false if only flags change, or if this upgrade was started before.
+  /// Saves the process table and the old executable, which it copies from a running process because
+  /// the file is already replaced. Returns false if only flags change, or if both are saved.
   func saveExecutableAndTable(_ changes: [HostUpgrade.OutdatedProcess], of next: ProcessTable)
     throws -> Bool
   {

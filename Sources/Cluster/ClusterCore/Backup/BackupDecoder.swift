@@ -102,7 +102,7 @@ private struct BackupEntryDecoder {
   private let makeHasher: () -> any BackupHasher
   private var tar = TarReader()
   private var file: (path: String, hasher: any BackupHasher)?
-  /// The entry that the next file can continue, and the number of that part.
+  /// The path of the current entry, and the number of its next part if it is split.
   private var entry: (path: String, nextPart: Int)?
   private var paths: Set<String> = []
   /// The contents of the manifest or of the stored checksums.

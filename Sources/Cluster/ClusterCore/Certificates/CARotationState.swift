@@ -9,8 +9,8 @@ public import Base
 ///     retire       new         new      when the old CA expires
 ///
 /// A copied kubeconfig contains the CAs and a leaf certificate, and stops working when that leaf
-/// expires. By the time of the promotion, every working copy therefore trusts the new CA, and no
-/// client is locked out.
+/// expires. By the time of the promotion, every kubeconfig that still works therefore trusts the
+/// new CA, and no client is locked out.
 public struct CARotationState: Hashable, Sendable {
   /// The CA that signs leaf certificates.
   public var signer: CertificateLifetime

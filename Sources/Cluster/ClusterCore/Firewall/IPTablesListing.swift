@@ -65,7 +65,7 @@ public struct IPTablesListing: Sendable {
     rule.unconditionalTarget.map(droppingTargets.contains) ?? false
   }
 
-  /// Built-in chains that accept packets by default get no rules.
+  /// Plans the change to `desired`. Built-in chains that accept packets by default get no rules.
   public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
     var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")

@@ -86,7 +86,7 @@ extension ClusterHealth {
       return host.roles.contains(.node) && host.report?.reachesStore != true ? "?" : "-"
     }
     let ready = host.nodes.count { $0.hasHeartbeat && $0.notReady == nil }
-    // A heartbeat remains for a few seconds after its host fails.
+    // A node's heartbeat key remains in the store for a few seconds after its host fails.
     let isDown = [HealthFinding.ID.hostUnreachable, .hostStopped].map(\.rawValue).contains(
       status(of: host))
     if ready > 0, isDown, host.report == nil { return "?" }

@@ -17,8 +17,8 @@ public struct ClusterHealth: Sendable {
       snapshot.hosts[index].nodes = snapshot.hosts[index].report?.nodes ?? []
     }
     self.snapshot = snapshot
-    // If only the local host cannot reach a member, use the report of the member's host. The same
-    // applies to a slow member, because an overloaded host waits longer for it.
+    // If only the local host cannot reach a member, use the report from the member's own host. Do
+    // the same for a slow member on an overloaded host, because that host waits longer for it.
     let members = snapshot.members.map { member in
       let report = snapshot.hosts.first { $0.name == member.host }?.report
       guard member.failure != nil || !member.servesReads && report?.isOverloaded == true,
@@ -56,7 +56,7 @@ public struct ClusterHealth: Sendable {
       hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
         + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
         + untestedNetworkFindings)
-    // The other observations of a stopped, removed host do not reflect the cluster's state.
+    // A host that was removed and is stopped knows nothing else about the cluster's state.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
     }

@@ -58,7 +58,7 @@ extension HealthFinding {
       return effect.id == .noQuorum || isSameHost && effect.id == .storeUnreachable
     case .noQuorum: return isProcess || effect.id == .apiAddressDown
     case .corruptAlarm: return isProcess
-    // A host cannot record a backup while the store rejects writes.
+    // A host cannot save its backup status while the store rejects writes.
     case .noSpaceAlarm: return effect.id == .storeAlmostFull || effect.id == .backupTooOld
     case .storeUnreachable: return isSameHost && isProcess && subject.isEmpty && effect.id != id
     case .apiServerDown: return effect.id == .apiAddressDown || effect.id == .servicesDown

@@ -12,7 +12,7 @@ public struct HealthSnapshot: Sendable {
   public var apiAddress: APIAddress?
   public var omitsOtherHosts = false
   public var startCommand = "keelson up"
-  /// The sidecars that were started beside `keelson store up`, and have exited or hang.
+  /// The components that run as separate processes next to `keelson store up`, and exited or hang.
   public var failedSidecars: [Sidecar] = []
 
   public var failedAddOns: [FailedAddOn] = []

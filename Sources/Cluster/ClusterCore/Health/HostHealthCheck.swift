@@ -61,8 +61,8 @@ struct HostHealthCheck {
   private var findingWithoutReport: HealthFinding {
     let member = cluster.store.members.first { $0.host == host.name }
     let heartbeat = host.nodes.first.map { $0.hasHeartbeat && !$0.isShuttingDown }
-    // A heartbeat remains for a few seconds after its host fails, so the member's state takes
-    // precedence.
+    // A node's heartbeat key remains for a few seconds after its host fails, so the member's state
+    // takes precedence.
     let isAlive = member.map { $0.failure == nil } ?? heartbeat
     let isControlPlane = host.roles.contains(.controlPlane)
     let title = "\(host.name) (\(host.address))"

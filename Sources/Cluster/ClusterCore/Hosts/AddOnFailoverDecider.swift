@@ -2,8 +2,8 @@ public import Base
 
 /// Decides whether a control plane host runs an add-on in place of the host that owns it.
 ///
-/// The standby is the first live host by name. Two standbys only send duplicate notifications, so
-/// no lock is needed.
+/// That host, the standby, is the first live host by name. No lock is needed, because two standbys
+/// of the monitoring add-on would only send duplicate notifications.
 public struct AddOnFailoverDecider: Sendable {
   /// Whether this host should be the standby, and since when.
   private var state: (isWanted: Bool, since: Instant)?
@@ -17,7 +17,7 @@ public struct AddOnFailoverDecider: Sendable {
   }
 
   private static let startDelay = Duration.seconds(20)
-  /// The delay lets the standby send the resolved notifications for the alerts about the owner.
+  /// The delay lets the standby send notifications that the alerts about the owner are resolved.
   private static let stopDelay = Duration.seconds(60)
 
   public init() {}

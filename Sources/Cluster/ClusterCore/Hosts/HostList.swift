@@ -96,8 +96,8 @@ public struct HostList: Hashable, Sendable {
     return host
   }
 
-  /// Returns the host whose removal or replacement turned this list into `next`. Returns nil for
-  /// any other change, such as an accidental deletion of all keys, so that a restore can undo it.
+  /// Returns the one host whose removal or replacement turned this list into `next`. Any other
+  /// change, such as an accidental deletion of all keys, returns nil so that a restore can undo it.
   public func host(removedIn next: HostList) -> Host? {
     let remaining = Set(next.hosts.map(\.uid))
     let removed = hosts.filter { !remaining.contains($0.uid) }

@@ -47,9 +47,9 @@ public struct HostMembershipHistory: Hashable, Sendable {
   /// Forgets that a host was removed. If the store has its tombstone, the host agent adds it again.
   public mutating func forgetRemoval(of uid: String) { removed.remove(uid) }
 
-  /// Adds the store's revocations. Once no remaining server depends on the CNs that all servers
-  /// share, the revocations of servers are extended to those CNs. Restoring the store undoes
-  /// neither change.
+  /// Adds the store's revocations. Once no store or control plane host depends on the CNs that they
+  /// all share, such as `root`, the revocations of removed ones are extended to those CNs.
+  /// Restoring the store undoes neither change.
   public mutating func recordRevocations(
     _ added: [String: HostRevocation], hosts: HostList, reports: [String: HostAgentReport]
   ) {

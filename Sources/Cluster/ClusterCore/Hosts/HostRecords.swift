@@ -3,14 +3,14 @@ public import Base
 /// The store's records of a cluster's hosts, and the transactions that change them.
 public struct HostRecords: Hashable, Sendable {
   private var hosts: [String: Host] = [:]
-  /// For each uid that has a tombstone, whether the tombstone contains a revocation.
+  /// For each removed uid that has a tombstone key, whether that key contains a revocation.
   private var tombstones: [String: Bool] = [:]
   /// The revocations by host uid.
   public private(set) var revocations: [String: HostRevocation] = [:]
   /// The host agents' reports by host uid.
   public private(set) var reports: [String: HostAgentReport] = [:]
-  /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
-  /// Older releases write no tombstones.
+  /// The uids of hosts that have a tombstone (a key that marks a removal), or whose record was seen
+  /// to be deleted or replaced. Older releases write no tombstones.
   public private(set) var removed: Set<String> = []
 
   public enum Write: Hashable, Sendable {

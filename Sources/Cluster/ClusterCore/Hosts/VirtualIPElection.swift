@@ -1,7 +1,8 @@
 public import Base
 
 /// Decides whether this control plane host holds the API virtual IP. As in VRRP (RFC 9568), the
-/// holder periodically sends a claim, and another host takes over when the claims stop.
+/// holder periodically sends a claim (`HolderAnnouncement`), and another host takes over when the
+/// claims stop.
 ///
 /// The election does not use the store, because it would have to wait for the store's own leader
 /// election. Having two holders cannot corrupt data, because all API servers are equivalent.
@@ -28,12 +29,12 @@ public struct VirtualIPElection: Sendable {
   /// The time that an API server has to restart before its host loses the address.
   private static let unreadyDelay = Duration.seconds(2)
 
-  /// ARP probes begin after two missing claims, so their result is known before `claimTimeout`.
+  /// ARP probes begin after two missed announcements, so they finish before `claimTimeout`.
   private static let probeDelay = Duration.milliseconds(400)
   /// A conflict is over when this many ARP probes in a row get no response. Probes are counted
   /// instead of timed, because a late tick also delays its probe.
   private static let missedProbesMax = 3
-  /// During a conflict, a successful store check is valid for this long.
+  /// While another host uses the address, proof of a store quorum is valid for this long.
   private static let quorumValidity = Duration.seconds(1)
 
   public private(set) var isHolder: Bool
@@ -45,7 +46,7 @@ public struct VirtualIPElection: Sendable {
   /// The time of the first ARP packet in which another host used the address, and the number of
   /// probes since the latest one.
   private var conflict: (since: Instant, probes: Int)?
-  /// The latest successful store check.
+  /// The latest linearizable read, which proves that the store had a quorum.
   private var quorum: (begun: Instant, ended: Instant)?
 
   /// `isHolder` indicates that the host already has the address, from before this process
@@ -66,7 +67,7 @@ public struct VirtualIPElection: Sendable {
   }
 
   /// Whether another host has the address, although this host holds it or receives no claims. The
-  /// caller must then check the store at each tick.
+  /// caller must then check at each tick whether the store has a quorum.
   public var hasConflict: Bool { conflict != nil }
 
   /// Whether the caller must send an ARP probe for the address after this tick.
@@ -101,7 +102,7 @@ public struct VirtualIPElection: Sendable {
     conflict?.probes += 1
     var mayAcquire = true
     if let since = conflict?.since {
-      // Ignore a store check that began before the conflict, because it may have succeeded before
+      // Ignore a quorum check that began before the conflict, because it may have succeeded before
       // the partition.
       let confirmed = quorum.flatMap { $0.begun >= since ? $0.ended : nil }
       let isExpired = now - (confirmed ?? since) > Self.quorumValidity

@@ -39,7 +39,7 @@ public struct HostCertificateIdentity: Hashable, Sendable {
 
   public enum RenewalDecision: Hashable, Sendable {
     case issue(Host)
-    /// The store has lost the node's record, so it is written before certificates are issued.
+    /// The store has lost the node's `Host` record, which is written again before issuance.
     case register(Host)
   }
 
@@ -55,9 +55,9 @@ public struct HostCertificateIdentity: Hashable, Sendable {
     return host
   }
 
-  /// Returns the record of a server that renews its certificates while the store is down. This is
-  /// allowed because the store may need that server's member for a quorum. The member can be a
-  /// voter before its host is in `servers`.
+  /// Returns the record of a store or control plane host that renews its certificates while the
+  /// store is down. This is allowed because the store may need that host's member for a quorum. The
+  /// member can be a voter before its host is in `servers`.
   public func serverRecord(in servers: HostList, history: HostMembershipHistory) throws(HostList
     .Rejection)
     -> Host?
@@ -66,7 +66,7 @@ public struct HostCertificateIdentity: Hashable, Sendable {
     return known[name]?.roles.isServer == true ? try host(in: known) : nil
   }
 
-  /// `claimed` is the record in the request, and `list` has no removed hosts.
+  /// `claimed` is the `Host` that the request contains. `list` must contain no removed hosts.
   public func decideRenewal(
     claiming claimed: Host?, in list: HostList, podRange: IPv4Range, apiAddress: IPv4Address?
   ) throws(HostList.Rejection) -> RenewalDecision {

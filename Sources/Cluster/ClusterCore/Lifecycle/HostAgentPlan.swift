@@ -10,12 +10,12 @@ public struct HostAgentPlan: Hashable, Sendable {
   public var savedServers: HostList?
 
   public enum Step: Hashable, Sendable {
-    /// Saves the history, and the deny lists that follow from it.
+    /// Saves the host membership history, and the certificate deny lists derived from it.
     case saveHistory(HostMembershipHistory)
     /// Registers this host. The resulting watch event makes the host agent plan again.
     case register(HostRegistrationPlan.Step)
     case saveCAs
-    /// Stores this host's CAs if they are still later than the store's.
+    /// Stores this host's CAs if their generation is still higher than the store's.
     case uploadCAs
     case saveServers(HostList)
     /// Passes the records to the jobs that apply the settings and rotate the CAs.

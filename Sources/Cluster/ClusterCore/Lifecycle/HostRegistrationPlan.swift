@@ -10,10 +10,10 @@ public struct HostRegistrationPlan: Hashable, Sendable {
   public enum Step: Hashable, Sendable {
     /// Stores the result of `HostMembershipHistory.hostRecord(registering:in:)`.
     case register(Host)
-    /// Renews the certificates of a node, which makes the control plane host register it. That
-    /// host's history may be more complete, so `conflict` applies only if the request fails.
+    /// Renews a worker node's certificates, which makes a control plane host register it. That host
+    /// may know of more removals, so `conflict` is reported only if the request fails.
     case requestRegistration(conflict: HostList.Rejection?)
-    /// Stores `recordMarkedServing(of:in:)` again, after a restore has reverted it.
+    /// Marks this host as serving in the store again, after a restore has reverted that.
     case announce
     /// Stores this host's address and roles.
     case update
@@ -45,7 +45,7 @@ public struct HostRegistrationPlan: Hashable, Sendable {
     }
   }
 
-  /// The host agent's next action. It leaves a record that a running command may be changing.
+  /// The host agent's next action. It skips a change that a running `keelson up` may be making.
   public var stepWhileRunning: Step? {
     if let registration { return registration }
     if let mismatch { return mismatch == .recordOutdated ? update : nil }

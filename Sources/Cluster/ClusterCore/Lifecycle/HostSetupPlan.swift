@@ -2,8 +2,8 @@ import Base
 
 /// The steps of `keelson init` and `keelson join` before the host's first start.
 ///
-/// The host belongs to the cluster as soon as its plan is saved. Until then the same command can
-/// be repeated, and afterward `keelson up` finishes the setup.
+/// The host belongs to the cluster as soon as its `ClusterPlan` is saved. Until then the same
+/// command can be repeated, and afterward `keelson up` finishes the setup.
 public struct HostSetupPlan: Hashable, Sendable {
   public var directory: String
   public var hasCluster = false

@@ -44,7 +44,7 @@ public struct StartPlan: Hashable, Sendable {
     case labelNode
     /// Marks this host as serving in the store, so that other hosts use its member and API server.
     case announce
-    /// Saves the store's server list. The host counts as announced only after this step.
+    /// Saves the store's server list locally. Only then does this host consider itself serving.
     case saveServers
     case updateNode
     case checkPodNetwork
@@ -79,7 +79,7 @@ public struct StartPlan: Hashable, Sendable {
     if isRemoved { throw .hostRemoved(host.name) }
     let needsData = host.roles.contains(.store) && !hasMemberData
     guard !servers.hosts(with: .store, excluding: host.name).isEmpty else {
-      // The member would create an empty store, and the nodes would stop their pods.
+      // Without data, the member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
       // Skip the check on a restored host. If the original cluster is running again, this host must
       // start in order to notify it.

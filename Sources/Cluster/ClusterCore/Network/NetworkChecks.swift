@@ -7,8 +7,8 @@ public import Base
 public struct NetworkChecks: Sendable {
   private let node: String
   private var failures: [Check: Failure] = [:]
-  /// A firewall may admit only external clients to an Ingress port. The port is therefore required
-  /// only after it has worked.
+  /// The Ingress port checks that have succeeded. Only these can be reported as failing, because a
+  /// firewall may admit only external clients to such a port.
   private var workingPorts: Set<Check> = []
   private var rotation = 0
 
@@ -31,8 +31,8 @@ public struct NetworkChecks: Sendable {
     var reason: String
   }
 
-  /// The number of failures and their duration that must both be reached before a problem is
-  /// reported. This ignores restarts and lost packets.
+  /// A problem is reported only after this many failures that last at least this long, so that
+  /// restarts and lost packets are ignored.
   private static let (failuresMin, failureDurationMin) = (3, Duration.seconds(20))
 
   public init(node: String) {

@@ -60,7 +60,7 @@ public struct ProcessSupervision: Core, Sendable {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     let isProbeDue = probeDue.map { $0 <= now } ?? false
-    // Missed probes are skipped, so a pause of the supervisor counts as one period.
+    // Missed probes are skipped, so a pause of the supervisor counts as one probe period.
     var due = probeDue.flatMap { isProbeDue ? nil : $0 } ?? now + LivenessCheck.period
     probeDue = due
     for index in processes.indices {

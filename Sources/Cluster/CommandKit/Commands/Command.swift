@@ -1,6 +1,6 @@
 public import Base
 
-/// A subcommand: a component to run, a verb, or a table of nested subcommands.
+/// A subcommand: it runs a component, performs an action, or has nested subcommands.
 public struct Command: Sendable {
   public let name: String
   public let aliases: [String]

@@ -20,8 +20,8 @@ extension FlagValues {
   /// Whether a flag of `declareAPIAccessFlags` selects the cluster.
   public var hasKubeconfigFlag: Bool { ["kubeconfig", "context", "dir"].contains(where: isGiven) }
 
-  /// Creates a client from the flags of `declareAPIAccessFlags`. See `KubeconfigClusterMismatch` for its
-  /// writes.
+  /// Creates a client from the flags of `declareAPIAccessFlags`. Before it writes, the client asks
+  /// for confirmation if there is a `KubeconfigClusterMismatch`.
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     var client = try APIClient(kubeconfigContext(), bodyBytesMax: bodyBytesMax, loop: loop)
     if let mismatch = KubeconfigClusterMismatch(self, usesStore: false) {

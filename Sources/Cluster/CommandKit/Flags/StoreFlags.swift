@@ -52,7 +52,7 @@ extension FlagValues {
   public func storeClient(loop: EventLoop, role: String? = nil) throws -> StoreClient {
     let (endpoints, credentials, notice) = try storeConnection(role: role)
     if let notice { printError(notice) }
-    // Shorter keepalive times would keep the event loop busy.
+    // The minimum is 100 ms, because shorter keepalive times would keep the event loop busy.
     func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
       keepaliveTime: clampedDuration("keepalive-time"),

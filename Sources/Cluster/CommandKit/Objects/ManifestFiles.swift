@@ -17,7 +17,6 @@ public struct ManifestFiles {
   }
 
   private static let extensions = [".json", ".yaml", ".yml"]
-  /// The file names that kustomize recognizes as a kustomization file.
   private static let kustomizations = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
   /// The maximum number of unknown kinds to list. A bundle for another system can have dozens.
   private static let unknownKindsMax = 10

@@ -34,7 +34,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     configuration.runtime = try values.runtime() ?? directory.readRuntimeClass()
     let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
-    // Save the runtime only now that the directory's lock is held.
+    // Save the runtime only now, because creating the agent has locked the directory.
     try directory.saveRuntime(configuration.runtime)
     onChildSignal = agent.handleChildSignal
     shutdown.stop = agent.stop

@@ -32,7 +32,7 @@ private func runDNSServer(_ values: FlagValues) throws {
   }
   if let predecessor {
     // The old server has newer records than the copy on disk, so it keeps serving until this server
-    // has loaded them.
+    // has listed the current records.
     loop.run { isStopping || server.hasListed }
     if isStopping { return }
     try takeOverProcess(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)

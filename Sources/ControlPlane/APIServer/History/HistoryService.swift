@@ -158,7 +158,7 @@ final class HistoryService {
     return worker
   }
 
-  /// Updates the metric, and returns whether the failure has lasted too long.
+  /// Updates the failure metric, and returns whether recording has failed for too long.
   @discardableResult private func updateFailureState(isFailing: Bool) -> Bool {
     failingSince = isFailing ? failingSince ?? Machine.now() : nil
     let isPersistent = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false

@@ -9,7 +9,7 @@ import Schemas
 /// The webhook responses that one request has received so far.
 ///
 /// The handler runs again after each wait. With the same time and random seed it generates the same
-/// UID and name, so its reviews are identical and match the recorded responses.
+/// UID and name, so its AdmissionReviews are identical and match the recorded responses.
 struct AdmissionProgress: Sendable {
   let now: WallTime
   let seed: UInt64
@@ -61,8 +61,8 @@ extension RequestState {
       progress.converting = nil
     }
     admission = progress
-    // Reviews do not contain the deletion time, and a pod's grace period must not elapse during
-    // webhook calls.
+    // A deletion uses the current time, because a pod's grace period must not elapse during webhook
+    // calls. This is safe, because AdmissionReviews do not contain the deletion time.
     let isDeletion = info.verb == .delete || info.verb == .deletecollection
     var fixed = PlanContext(
       now: isDeletion ? context.now : progress.now, random: PRNG(seed: progress.seed))

@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Runs webhooks and policies on a `Step` (a group of writes) from a component or `keelson apply`,
-/// and responds with its Txn. See `DelegatedAdmissionRequest`.
+/// Runs webhooks and policies on a `WriteStep` from a component or `keelson apply`, and responds
+/// with the resulting Txn. See `DelegatedAdmissionRequest`.
 ///
 /// No role grants this path. Its responses contain complete objects, so it is limited to users who
 /// can already read them in the store.
@@ -26,7 +26,7 @@ enum ComponentWriteAdmission {
       throw Authorization.forbidden(user, attributes)
     }
     guard exchange.info.verb == .post else { throw .methodNotAllowed }
-    // An up-to-date cache contains everything that the writer had seen.
+    // Refresh the cache, so that it contains everything that the writer has seen.
     guard exchange.isFresh else { return .refresh }
     let step: DelegatedAdmissionRequest.ParsedRequest
     do {

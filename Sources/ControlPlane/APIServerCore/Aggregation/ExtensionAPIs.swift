@@ -38,7 +38,7 @@ struct ExtensionAPIs: Sendable {
 
   // MARK: - Cache changes
 
-  /// Applies changes. Returns the APIServices that no longer have a Service and are local again.
+  /// Applies object changes. Returns the APIServices that lost their Service and are now local.
   mutating func apply(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {
     var local: [StoredObject] = []
     for change in changes {

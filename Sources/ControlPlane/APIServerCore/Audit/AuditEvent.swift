@@ -74,7 +74,7 @@ public struct AuditEvent: Sendable {
     return Bytes(JSONValue.object(event).text() + "\n")
   }
 
-  /// The client can forge all but the last source IP.
+  /// The source IPs of the request. The client can forge all but the last.
   private var sources: [String] {
     let forwarded =
       request.fields.listElements("x-forwarded-for") + request.fields.listElements("x-real-ip")

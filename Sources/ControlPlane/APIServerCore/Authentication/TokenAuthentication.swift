@@ -127,8 +127,8 @@ enum TokenAuthentication {
     }
   }
 
-  /// Whether the object exists. It counts until one minute after its deletion time, so that a
-  /// terminating pod can still report its status.
+  /// Whether the object exists. It counts as existing until one minute after its deletion time, so
+  /// that a terminating pod can still report its status.
   private static func exists(
     _ reference: ServiceAccountClaims.ObjectReference, _ kind: Kind, _ namespace: String,
     in view: ClusterView, _ now: WallTime

@@ -79,7 +79,7 @@ public struct UndecodedListPage: Sendable {
   }
 }
 
-/// The objects of a `UndecodedListPage`.
+/// The objects of an `UndecodedListPage`.
 public struct DecodedListPage: Sendable {
   fileprivate let number: Int
   fileprivate let objects: [StoredObject]

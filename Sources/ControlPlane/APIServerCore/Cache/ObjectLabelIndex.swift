@@ -4,9 +4,9 @@ import ReconcilerKit
 
 /// Finds the objects of a kind by label value.
 ///
-/// Only labels that have been used to select among many objects are indexed. So startup parses
-/// nothing for the index, and other labels cost no memory. The first such list scans all objects,
-/// while the label is indexed incrementally.
+/// A label is indexed only after a list request has used it to select among many objects. So
+/// startup parses nothing for the index, and other labels cost no memory. That first request scans
+/// all objects, while the label is indexed incrementally.
 struct ObjectLabelIndex: Sendable {
   static let columnCountMax = 32
   /// The minimum age at which a label's index can be evicted, so that two indexes cannot keep
@@ -67,7 +67,7 @@ struct ObjectLabelIndex: Sendable {
     return fewest
   }
 
-  /// Starts indexing one more label of a scope whose list had to scan many objects.
+  /// Starts indexing one more label of a selector whose list request had to scan many objects.
   mutating func requestIndex(_ scope: ListWatchScope, now: Instant) {
     let labels = scope.selector.labels.requiredValues.map(\.key)
     guard !isDue, let label = labels.first(where: { labelIndex(scope.kind, $0) == nil }) else {

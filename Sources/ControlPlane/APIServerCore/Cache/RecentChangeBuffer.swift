@@ -1,8 +1,8 @@
 import Base
 import Objects
 
-/// One change of an object, retained for watches. It is a class so that unused capacity in the
-/// window costs only one word for each slot.
+/// One change of an object, retained for watches. It is a class so that unused capacity in
+/// `RecentChangeBuffer` costs only one word for each slot.
 final class CachedObjectChange: Sendable {
   let revision: Int64
   let key: ObjectKey
@@ -51,7 +51,7 @@ final class CachedObjectChange: Sendable {
 }
 
 /// The most recent changes of all objects, numbered consecutively. They serve watches that lag
-/// behind or start from an older revision. The window is limited in count and in bytes.
+/// behind or start from an older revision. This window is limited in count and in bytes.
 struct RecentChangeBuffer: Sendable {
   /// The window contains every change after this revision.
   private(set) var startRevision: Int64 = 0

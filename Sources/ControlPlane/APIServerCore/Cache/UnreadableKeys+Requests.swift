@@ -57,7 +57,7 @@ extension UnreadableKeys {
     guard needed.isEmpty else { throw .unreadable(needed) }
   }
 
-  /// Whether `other` could restrict a write of `key`. If it is unreadable, the write must fail.
+  /// Whether admission reads `other` for a write of `key`, which fails if `other` is unreadable.
   private static func isReadByAdmission(
     of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey
   )

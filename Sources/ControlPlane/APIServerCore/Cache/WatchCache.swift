@@ -21,14 +21,14 @@ struct ObjectChange: Sendable {
 ///     listing --> listed, decoding --> ready, loading past changes --> ready
 ///
 /// The list is at the store's current revision and objects are parsed on first access, so that the
-/// API server can serve as early as possible. `WatchHistoryLoader` then loads the earlier changes. Only
-/// watches that resume from an older revision wait for them.
+/// API server can serve as early as possible. `WatchHistoryLoader` then loads the earlier changes.
+/// Only watches that resume from an older revision wait for them.
 struct WatchCache: Sendable {
   struct Limits: Equatable, Sendable {
     /// The number of revisions before the initial list whose changes are loaded.
     var pastRevisions: Int64 = 20_000
     var changesMax = 20_000
-    /// The maximum size of the encoded objects in the change window.
+    /// The maximum size of the encoded objects in the `RecentChangeBuffer`.
     var changeBytesMax = 32 << 20
   }
 
@@ -62,8 +62,8 @@ struct WatchCache: Sendable {
   /// The changes that were applied to the cache. They are also the last changes in `window`.
   struct Update: Sendable {
     var changes: [ObjectChange]
-    /// Whether the changes come from a list. The individual changes in between are then unknown,
-    /// and the window restarts here.
+    /// Whether the changes come from a new list instead of a watch. The individual changes in
+    /// between are then unknown, and the buffer of recent changes restarts at this revision.
     var isRelist = false
   }
 
@@ -190,8 +190,8 @@ struct WatchCache: Sendable {
 
   var backfillWatch: StoreWatchID? { past?.informer.watch }
 
-  /// `watch` is the ID for a new watch, in case the oldest changes were compacted and the rest must
-  /// be loaded.
+  /// Handles a delivery of past changes. If the oldest ones were compacted, returns a request to
+  /// watch the rest under the ID `watch`.
   mutating func handle(
     past delivery: StoreWatchDelivery, watch: StoreWatchID, now: Instant
   ) -> WatchCreateRequest? {
@@ -209,8 +209,8 @@ struct WatchCache: Sendable {
     }
   }
 
-  /// Kinds that are served as stored text and whose content admission never reads. Events are not
-  /// included, because they are selected by content in large numbers.
+  /// The kinds that are served as stored text, and whose content is never read by admission. Events
+  /// are not included, because selectors match their content in large numbers.
   static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
   mutating func drainNewlyUnreadable() -> [UnreadableKey] { exchange(&newlyUnreadable, with: []) }

@@ -29,8 +29,8 @@ public struct DashboardCredentials: Equatable, Sendable {
   }
 
   /// Returns the request with these credentials instead of its own. A request with a client
-  /// certificate is returned unchanged, because responses proxied from pods are not sandboxed for
-  /// such a browser.
+  /// certificate is returned unchanged, because responses proxied from pods are not sandboxed for a
+  /// browser that has one.
   public func applied(to request: APIRequest) -> APIRequest {
     guard request.certificate == nil else { return request }
     var request = request

@@ -10,7 +10,7 @@ struct GnosticEncoding {
   // MARK: - Document
 
   /// Returns the start of a document. Any number of `encode(paths:definitions:)` may follow it,
-  /// because protobuf merges the messages of a field that comes more than once.
+  /// because protobuf merges the messages of a field that occurs more than once.
   static func documentHeader(_ title: String, _ version: String) -> Bytes {
     var encoding = GnosticEncoding()
     encoding.writeString("2.0", 1)

@@ -8,9 +8,9 @@ import ReconcilerKit
 ///
 /// The endpoints combine `ping` (the process responds) and `informer-sync` (the cache is complete).
 /// Only `/healthz` includes the store: while the store cannot write, reads at any revision are
-/// still served, and restarting the API server would not help. The objects of kube-apiserver's
-/// post-start hooks are created by other components here, so those checks test whether the objects
-/// exist.
+/// still served, and restarting the API server would not help. The checks for kube-apiserver's
+/// post-start hooks only test whether the hooks' objects exist, because other components create
+/// them in Keelson.
 enum HealthHandler {
   /// Returns nil if the path is not a health path.
   static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext)

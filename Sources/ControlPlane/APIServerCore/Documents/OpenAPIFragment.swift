@@ -3,11 +3,11 @@ import JSON
 import Objects
 import Schemas
 
-/// The contribution of some resources to an OpenAPI document. Documents are assembled from parts on
-/// request, so a changed CRD requires regenerating only its own part.
+/// The part of an OpenAPI document that describes some resources. Documents are assembled from such
+/// parts on request, so a changed CRD requires regenerating only its own part.
 struct OpenAPIFragment: Sendable {
-  /// In JSON, each holds the members of an object without the braces. In protobuf, `paths` holds
-  /// everything, as a message that readers merge with the preceding ones.
+  /// In JSON, `paths` and `schemas` each hold the members of an object without the braces. In
+  /// protobuf, `paths` holds both, as a message that readers merge with the preceding ones.
   private let paths: Bytes
   private let schemas: Bytes
 

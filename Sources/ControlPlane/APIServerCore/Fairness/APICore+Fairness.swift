@@ -2,8 +2,8 @@ import Base
 import HTTP
 import Objects
 
-/// Flow control between authentication and the handler: a request acquires a seat and, for
-/// expensive work, a time slice.
+/// Flow control between authentication and the handler: a request acquires an API Priority and
+/// Fairness seat and, for expensive work, a time slice from `FairWorkScheduler`.
 extension APICore {
   /// The largest request body that is parsed without waiting for a time slice.
   private static let lightBodyBytesMax = 16 << 10

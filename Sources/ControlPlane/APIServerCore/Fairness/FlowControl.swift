@@ -208,7 +208,7 @@ struct FlowControl: Sendable {
     releaseSeatOrDequeue(id, ticket, reason)
   }
 
-  /// Ends a request. Returns the headers that report its classification to the client.
+  /// Ends a request. Returns the headers that name its flow schema and priority level.
   @discardableResult
   mutating func finishRequest(_ id: RequestID) -> HeaderFields? {
     guard let ticket = tickets.removeValue(forKey: id) else { return nil }

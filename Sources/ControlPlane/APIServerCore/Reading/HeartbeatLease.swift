@@ -7,9 +7,9 @@ import ReconcilerKit
 /// writing a time every few seconds.
 ///
 /// Such a Lease is stored without `renewTime`. When a node stops responding, the store removes its
-/// heartbeat and its Ready condition becomes Unknown. Until then `renewTime` is the time of the
-/// response, and afterwards the time of that transition. The resourceVersion does not change, and
-/// watches report no renewals.
+/// heartbeat and its Ready condition becomes Unknown. Until then `renewTime` is the current time,
+/// and afterwards the time of that transition. The resourceVersion does not change, and watches
+/// report no renewals.
 enum HeartbeatLease {
   /// Returns the Lease with its `renewTime`, or any other object unchanged.
   static func withRenewTime(

@@ -49,7 +49,7 @@ public struct ListStream: Sendable {
   private var items: ListResponseItems
   private var rest: ListResponseItems
   private var writtenCount = 0
-  /// The length of the protobuf items that were measured. The total precedes the first item.
+  /// The total length of the protobuf items so far. It must be sent before the first item.
   private var protobufLength = 0
   private var hasStarted = false
   var isHeadSent = false

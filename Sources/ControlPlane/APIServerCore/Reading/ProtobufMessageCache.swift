@@ -4,8 +4,8 @@ import Objects
 /// The protobuf messages of recently listed objects, shared by lists and by the initial events of
 /// watches.
 ///
-/// A full cache accepts nothing more, because with eviction a list that is larger than the cache
-/// would never find its objects. The whole cache expires instead.
+/// A full cache evicts nothing, because a list that is larger than the cache would then never get a
+/// cache hit. The whole cache expires instead.
 struct ProtobufMessageCache: Sendable {
   static let bytesMax = 64 << 20
   static let lifetime = Duration.seconds(60)
@@ -18,12 +18,12 @@ struct ProtobufMessageCache: Sendable {
 
   private struct Entry {
     let revision: Int64
-    /// The stored JSON. A node's Lease changes without a new revision.
+    /// The stored JSON. It is compared because a node's Lease changes without a new revision.
     let value: Bytes
     let message: Bytes
 
-    /// The message's buffer was allocated for the length of the JSON. After the object has changed,
-    /// only this entry retains the JSON.
+    /// The estimated memory use. The message's buffer is at least as large as the JSON, which
+    /// counts too because only this entry retains it after the object has changed.
     var size: Int { value.count + max(value.count, message.count) + 200 }
   }
 

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// A stored object's JSON text, split where responses differ from it, so that it can be copied
-/// instead of re-encoded for every reader.
+/// A stored object's JSON text, with the positions of the fields that differ in responses. The text
+/// can then be copied instead of re-encoded for every reader.
 ///
 /// The stored value has no resourceVersion, and the requested API version may differ from the
 /// stored one. Everything after the located members is copied unchanged.

@@ -8,8 +8,9 @@ import Schemas
 ///     objects --all sent--> lagging --at the window's end--> live --congested--> lagging
 ///                              +--out of the window--> ended with 410
 ///
-/// A live watch has been sent every change in the `RecentChangeBuffer`. A lagging watch keeps only its
-/// position in the window, and catches up in slices, so that it does not delay the others.
+/// A live watch has been sent every change in the window (the `RecentChangeBuffer`). A lagging
+/// watch keeps only its position in the window, and catches up in slices, so that it does not delay
+/// the others.
 struct WatchDispatcher: Sendable {
   /// The maximum bytes for one lagging watch in one loop iteration.
   private static let sliceBytesMax = 64 << 10
@@ -211,7 +212,7 @@ struct WatchDispatcher: Sendable {
     }
   }
 
-  /// Marks all live watches as lagging, after a delivery that was larger than the window.
+  /// Marks all live watches as lagging, after more changes arrived at once than the buffer holds.
   private mutating func markAllLagging() {
     for slot in slots.values.sorted() {
       guard case .live? = watchers[slot]?.phase else { continue }

@@ -24,7 +24,7 @@ enum WatchEventType: UInt8, Hashable, Sendable {
 struct WatchEncoding: Hashable, Sendable {
   let representation: ResponseFormat
   let kind: Kind
-  /// Kinds of different versions compare equal, so the version is stored separately.
+  /// The API version. It is stored separately, because `Kind` equality ignores the version.
   private let version: String
   /// A custom kind's columns and defaults change with the revision of its definition.
   private let definition: Int64?

@@ -3,7 +3,7 @@ import Objects
 
 /// Finds the watches that a change may affect, by kind, namespace and name.
 struct WatcherIndex: Sendable {
-  /// Watch slots, sorted by request ID.
+  /// The indexes (slots) of watches in `WatchDispatcher`, sorted by request ID.
   private struct SortedWatcherSlots: Sendable {
     private(set) var items: [(id: RequestID, slot: Int)] = []
 

@@ -38,8 +38,8 @@ extension HeaderFields {
   private static let subprotocols: Bytes = "sec-websocket-protocol"
   private static let tokenPrefix = "base64url.bearer.authorization.k8s.io."
 
-  /// The fields with a bearer token or a dashboard key moved out of the WebSocket subprotocols.
-  /// Browsers cannot set other fields. A secret must not be echoed or forwarded as a subprotocol.
+  /// The headers, with a bearer token or dashboard key moved from the WebSocket subprotocols (the
+  /// only header that browsers can set) to its own header, so that it is not echoed or forwarded.
   public var withoutTokenSubprotocol: HeaderFields {
     guard self[Self.subprotocols] != nil else { return self }
     var fields = self

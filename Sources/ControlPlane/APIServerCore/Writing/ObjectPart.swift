@@ -34,7 +34,7 @@ enum ObjectPart: String, Hashable, Sendable {
     }
   }
 
-  /// Returns the write that changes this aspect of the object to `submitted`.
+  /// Returns the write that changes this part of the object to `submitted`.
   func writeIntent(
     from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> WriteIntent {

@@ -11,8 +11,8 @@ extension WriteRequest {
     _ exchange: inout RequestState, _ aspect: ObjectPart
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
-    // Such an apply usually changes nothing, and that response needs a fresh view. Refreshing first
-    // avoids merging twice.
+    // A repeated apply by the same manager usually changes nothing, and a no-op response needs an
+    // up-to-date cache. Refreshing first avoids merging twice.
     if !exchange.isFresh, aspect == .mainResource, wasApplied(by: options.fieldManager) {
       return .refresh
     }
@@ -20,7 +20,7 @@ extension WriteRequest {
     let manager = FieldManager(
       name: options.fieldManager, operation: .apply, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)
-    // A conversion would read a value of the wrong type as zero or as absent.
+    // Check types first, because a conversion would read a wrongly typed value as zero or absent.
     if aspect == .scale || target.served.apiVersion != target.kind.apiVersion {
       try configuration.checkTypes(of: aspect.bodyKind(target))
     }
@@ -171,7 +171,6 @@ extension Scale {
     }
     let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
     try checkReplicas(replicas, name: header.metadata.name)
-    // Only the identifying metadata is copied.
     let meta = header.metadata.json.members.filter {
       ["name", "namespace", "resourceVersion", "uid"].contains($0.name)
     }

@@ -17,7 +17,7 @@ public struct FieldChange: Hashable, Sendable {
     "metadata.uid", #"metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]"#,
   ]
 
-  /// Returns the changes of the declared fields of a stored object.
+  /// Returns the changes to the desired state of a stored object.
   public static func desiredStateChanges(from old: JSONObject, to new: JSONObject) -> [FieldChange]
   {
     allChanges(
@@ -40,8 +40,8 @@ public struct FieldChange: Hashable, Sendable {
     return changes
   }
 
-  /// A Secret's values are hidden, except its type and labels, because tools also copy its data
-  /// into annotations.
+  /// Returns the change as JSON. All values of a Secret except its type and labels are hidden,
+  /// because tools also copy its data into annotations.
   public func json(of kind: Kind) -> JSONValue {
     let isHidden = kind == .secret && path != "type" && !path.hasPrefix(bytes: "metadata.labels")
     var json = JSONObject()

@@ -44,8 +44,8 @@ struct FieldChangeReverter {
     return members.isEmpty && before == nil ? .none : .some(fields.value(of: members))
   }
 
-  /// Returns the current names, with each removed one after its former predecessor. The order of
-  /// init containers and environment variables matters.
+  /// Returns the current field names, with each restored name inserted after the name that preceded
+  /// it in `old`. The order of init containers and environment variables matters.
   private static func mergedFieldOrder(of live: JSONObject, restoring old: JSONObject) -> [String] {
     var followers: [ByteComparedString?: [String]] = [:]
     var predecessor: ByteComparedString?

@@ -46,7 +46,7 @@ struct FieldsAcrossVersions {
     for key in listKeys {
       let lists = values.compactMap { ($0 ?? []).array.flatMap { elements($0, by: key) } }
       guard lists.count == values.count else { continue }
-      // A new order is a change that no single element shows.
+      // Compare reordered lists as a whole, because no single element shows that change.
       let isReordered = zip(lists, lists.dropFirst()).contains { left, right in
         left.members.map(\.name).filter { right[$0] != nil }
           != right.members.map(\.name).filter { left[$0] != nil }

@@ -88,7 +88,7 @@ struct HistoryIndex {
 
   // MARK: - Writing
 
-  /// After a record that is older than the last, call `sort` before reading.
+  /// Adds a record. If it is older than the last one, call `sort` before reading.
   mutating func append(
     _ record: HistoryRecord, at location: Location, digest: ObjectContentHashes? = nil
   ) {

@@ -3,8 +3,8 @@ import Objects
 import Registry
 
 extension HistoryLog {
-  /// Removes the changes up to a time. If more than `bytesMax` are left, it also removes the oldest
-  /// changes of the namespaces that use the most. The last version of an object is always kept.
+  /// Removes the changes up to a time. If more than `bytesMax` remain, also removes the oldest
+  /// changes of the namespaces that use the most space. An object's last version is always kept.
   mutating func expireChanges(through time: WallTime, bytesMax: Int) throws(HistoryError) {
     let lastOld = index.entries.prefix { $0.time <= time }.last?.revision ?? 0
     let old = index.entries(after: 0, through: lastOld).filter {

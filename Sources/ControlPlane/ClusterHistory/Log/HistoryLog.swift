@@ -16,7 +16,7 @@ struct HistoryLog {
   let disk: any Disk
   private let segmentBytes: Int
   private var committed: HistoryManifest?
-  /// The end of the last segment, which is not written yet.
+  /// The bytes appended to the last segment that have not been written to disk yet.
   private var unwritten = ByteBuffer()
   private var unsynced: Set<UInt32> = []
   private var lastNumber: UInt32 = 0

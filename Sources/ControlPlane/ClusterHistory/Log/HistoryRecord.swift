@@ -20,8 +20,8 @@ struct HistoryRecord: Equatable, Sendable {
   }
 
   var operation: Operation
-  /// Whether this version was found by a list. Its author is then unknown, and it may be older than
-  /// its revision.
+  /// Whether this version was found by listing the store instead of by a watch event. Its author is
+  /// then unknown, and it may be older than its revision.
   var isObserved = false
   var revision: Int64
   var time: WallTime

@@ -90,7 +90,7 @@ extension HistoryReader {
     let items = fields.map { field -> JSONValue in
       var json = JSONObject()
       (json["path"], json["value"]) = (.string(field.path), field.json(of: key.kind)["to"])
-      // The oldest retained version is credited with a field only if it created the object.
+      // Attribute a field to the oldest retained version only if that version created the object.
       // Otherwise an expired version may have set the field.
       if let author = authors[field] ?? (entry.operation == .create ? entry : nil) {
         addAttribution(&json, to: author)

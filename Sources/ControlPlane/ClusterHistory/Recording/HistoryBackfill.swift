@@ -50,8 +50,8 @@ struct BackfillPage {
       keyName: key, gaps: gaps, through: through, records: bytes.dropFirst(reader.offset))
   }
 
-  /// Returns the gaps that would replace `gap`, or nil if the peer cannot help. Records describe
-  /// differences, so the peer must know the state at both ends.
+  /// Returns the gaps that remain after copying `gap` from the peer, or nil if the peer cannot
+  /// help. Records describe differences, so the peer must know the state at both ends of `gap`.
   fileprivate func gaps(replacing gap: HistoryGap) -> [HistoryGap]? {
     let inside = gaps.filter { $0.after < gap.through && $0.through > gap.after }
     let isUseful = inside.allSatisfy {
@@ -92,8 +92,8 @@ extension HistoryRecorder {
     if let attempt = backfill.queue.popLast() { fetchPage(attempt, after: attempt.gap.after) }
   }
 
-  /// Appends a page. Recording pauses until the last one, because part of a gap must not be
-  /// committed: it would make the state after the gap wrong.
+  /// Appends a page from a peer. Recording pauses until the last page, because committing a partly
+  /// filled gap would make the state after the gap wrong.
   mutating func handleFetchedPage(_ response: Bytes?) throws(HistoryError) {
     guard var attempt = backfill.current.take() else { return }
     switch (phase, attempt.remaining) {

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Decides which objects are recorded, and which of their fields count as declared.
+/// Decides which objects are recorded, and which of their fields count as desired state.
 enum HistoryContentFilter {
   /// The kinds that are not recorded, because they only describe what is running.
   static let unrecordedPlurals: Set<Bytes> = [

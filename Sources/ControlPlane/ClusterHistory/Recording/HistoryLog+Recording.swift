@@ -4,7 +4,7 @@ import JSON
 
 /// Turns the store's events and lists into records.
 extension HistoryLog {
-  /// Records a watch event, unless it changes nothing that was declared.
+  /// Records a watch event, unless it leaves the object's desired state unchanged.
   mutating func record(_ event: Event, now: WallTime) throws(HistoryError) {
     guard let stored = event.kv else { return }
     // etcd and earlier releases of the store send neither the time nor the origin.
@@ -107,7 +107,7 @@ extension HistoryLog {
 }
 
 extension HistoryRecord {
-  /// Whether a client created a pod. Such a pod is recorded, whichever owner it names.
+  /// Whether a user rather than a controller created a pod. It is recorded whatever its owner.
   fileprivate var isPodCreationByUser: Bool {
     guard operation == .create,
       HistoryContentFilter.collection(of: key) == HistoryContentFilter.pods

@@ -5,10 +5,10 @@ import JSON
 ///
 /// They use a secret seed in each process, so that a change cannot be hidden behind a collision.
 struct ObjectContentHashes {
-  /// The hash of the stored text. Equal values mean equal content, so most status updates need no
-  /// parsing.
+  /// The hash of the stored text; see `contentHash`. If it is unchanged, so is the content, so most
+  /// status updates need no parsing.
   let text: Int
-  /// The hash of the declared content, independent of field order.
+  /// The hash of the desired state, independent of field order.
   let content: Int
   let recordedStatus: Int
 

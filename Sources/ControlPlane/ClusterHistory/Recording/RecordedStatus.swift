@@ -2,8 +2,8 @@ import Base
 import JSON
 import Objects
 
-/// The parts of a status that an undo needs. A version is recorded when they change, but it does
-/// not count as a change, and `keelson history` does not list it.
+/// The parts of a status that an undo needs. When they change, a version of the object is recorded,
+/// but `keelson history` does not list it as a change.
 struct RecordedStatus: Hashable {
   /// The number of ready pods. Unless all are ready, it is rounded down to a power of two, so that
   /// a large rollout makes few records.

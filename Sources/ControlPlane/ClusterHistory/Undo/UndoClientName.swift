@@ -1,11 +1,11 @@
 import Base
 
 /// The client name of an undo's writes: `keelson-undo/ID.SINCE.COMMAND`, and then `+` if more
-/// writes are to follow. The history is thus the only record that resuming an undo needs.
+/// writes are to follow. An interrupted undo can thus be resumed from the history alone.
 struct UndoClientName {
   /// A checksum of the command and of when it was first planned.
   var id: Int64
-  /// The revision that `--since` resolved to at that time.
+  /// The revision that `--since` resolved to when the undo was first planned.
   var since: Int64
   /// A checksum of the user and the parameters.
   let command: Int64

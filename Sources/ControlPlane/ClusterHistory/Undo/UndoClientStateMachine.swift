@@ -59,7 +59,7 @@ public struct UndoClientStateMachine: Sendable {
     deadline = now + options.timeout
     for step in approved.steps + approved.deferred {
       allowed[Request(path: step.path, action: step.action), default: 0] += 1
-      // Also allow an update, because a controller may create the object first, as it does the
+      // Also allow an update, because a controller may create the object first, as happens with the
       // default service account.
       if step.action == .create {
         allowed[Request(path: step.path, action: .update)] = 1

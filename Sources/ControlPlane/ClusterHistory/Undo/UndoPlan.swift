@@ -2,7 +2,7 @@ import Base
 public import JSON
 import Objects
 
-/// The remaining writes and checks of an undo, as the route `undo` returns them.
+/// The remaining writes and checks of an undo, as the API server's `undo` endpoint returns them.
 ///
 /// Like a reconciler's plan, it is derived from the current state. The client sends the writes and
 /// requests a new plan until none are left, so an interrupted undo continues where it stopped.

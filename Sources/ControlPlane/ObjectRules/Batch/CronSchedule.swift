@@ -72,8 +72,8 @@ public struct CronSchedule: Sendable {
     }
   }
 
-  /// Skips each day, hour or minute that does not match, but never past a clock change. `skip`
-  /// returns the minute at which to continue after a skipped range.
+  /// Finds a time that matches `fields`. It skips days, hours and minutes that do not, but never
+  /// past a clock change. `skip` returns the minute at which to continue after a skipped range.
   private func findMatchingTime(
     _ fields: Fields, from start: Int64, within bounds: ClosedRange<Int64>,
     skip: (Range<Int64>) -> Int64

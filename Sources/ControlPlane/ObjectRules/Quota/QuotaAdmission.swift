@@ -6,9 +6,9 @@ public import ReconcilerKit
 /// Admission by the quotas of a namespace (plugin ResourceQuota).
 ///
 /// The Txn that creates or updates an object also increases the usage of every quota that applies,
-/// and compares each of them. So two writers cannot both use the last of a quota, whichever other
-/// quotas apply to them. This is the only case in which one revision changes several objects of a
-/// collection; a watch that resumes at such a revision receives all of them again (`RecentChangeBuffer`).
+/// and compares each of them. So two writers cannot both use what remains of a quota. This is the
+/// only case in which one revision changes several objects of a collection; a watch that resumes at
+/// such a revision receives all of them again (`RecentChangeBuffer`).
 public struct QuotaAdmission {
   let kind: Kind
   let object: JSONObject

@@ -93,7 +93,7 @@ extension Validator {
       ("podIPs", status.podIPs.map(\.ip), status.podIP, before.podIPs.map(\.ip)),
       ("hostIPs", status.hostIPs.map(\.ip), status.hostIP, before.hostIPs.map(\.ip)),
     ] {
-      // Without the list, the legacy field is its only element.
+      // If the list is empty, use the legacy single-address field as its only element.
       let addresses = listed.isEmpty && !legacy.isEmpty ? [legacy] : listed
       let known = Set(known)
       for (position, address) in addresses.enumerated()

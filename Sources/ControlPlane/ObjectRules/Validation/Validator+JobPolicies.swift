@@ -5,8 +5,8 @@ import Objects
 /// Validates the completion and failure policies of a batch/v1 JobSpec (pkg/apis/batch/validation).
 extension Validator {
   private static let indexedParallelismMax: Int64 = 100_000
-  /// Above this many completions, a per-index backoff limit restricts `parallelism` and
-  /// `maxFailedIndexes`.
+  /// Above this many completions, a Job with `backoffLimitPerIndex` has lower limits for
+  /// `parallelism` and `maxFailedIndexes`.
   private static let completionsSoftMax: Int64 = 100_000
   private static let manyCompletionsMax: Int64 = 10_000
   private static let rulesMax = 20

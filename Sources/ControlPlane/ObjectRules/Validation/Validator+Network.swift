@@ -159,8 +159,8 @@ extension Validator {
     _ rules: [(ports: [NetworkingV1.NetworkPolicyPort], peers: [NetworkingV1.NetworkPolicyPeer])],
     peers field: String
   ) {
-    // Each selector and port name is an nftables set, and the kernel creates sets in quadratic
-    // time.
+    // Limit the selectors and port names, because each is an nftables set, and the kernel creates
+    // sets in quadratic time.
     let setsMax = 1024
     let selectors = rules.flatMap(\.peers).count { $0.ipBlock == nil }
     let names = Set(rules.flatMap(\.ports).compactMap { $0.json["port"]?.string })

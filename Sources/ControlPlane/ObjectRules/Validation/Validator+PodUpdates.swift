@@ -13,7 +13,7 @@ extension Validator {
 
   mutating func validatePodUpdate(_ object: JSONObject, replacing old: JSONObject) {
     validateAppArmorAnnotations(of: object, replacing: old)
-    // If more than the metadata changes, the full pod validation checks the annotation.
+    // If more than the metadata changes, the full pod validation checks the deletion cost.
     if object.without("metadata") == old.without("metadata") {
       validateDeletionCost(of: object, replacing: old)
     }

@@ -75,7 +75,7 @@ extension Validator {
     if before.volumeName.isEmpty { spec.json["volumeName"] = before.json["volumeName"] }
     if claim.status.phase == "Bound" {
       if spec.resources.json["requests"]?.object != nil {
-        // The JSON is copied, because a quantity would be written in its canonical form.
+        // Copy the raw JSON, because the typed setter would canonicalize the quantity.
         spec.resources.json.editMember("requests") {
           $0["storage"] = before.resources.requests.json["storage"]
         }

@@ -43,7 +43,7 @@ extension Validator {
       return reportInvalid(
         "selector", selector?.value, as: "v1.LabelSelector", "invalid label selector")
     }
-    // ValidatePodTemplateSpecForReplicaSet.
+    // As in Kubernetes' ValidatePodTemplateSpecForReplicaSet.
     withFieldPath("template") { validator in
       validator.validateTemplateLabels(template.metadata, selectedBy: parsed)
       validator.validatePodTemplate(template)

@@ -39,7 +39,7 @@ public enum IndexedObjectGroup: Hashable, Sendable {
   case autoscalers(namespace: String, target: String)
   /// The Secrets that are meant to contain a token of this service account.
   case tokenSecrets(account: ObjectKey)
-  /// The grants of all nodes for objects of a namespace.
+  /// The keys that grant any node read access to an object in this namespace.
   case grants(namespace: String)
   case proxyReports
   /// The reports of the node agents that do not enforce NetworkPolicies.

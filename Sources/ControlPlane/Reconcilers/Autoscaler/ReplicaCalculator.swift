@@ -52,7 +52,7 @@ struct ReplicaCalculator {
       return Int64(Int32(clamping: (level * pods + targetValue - 1) / targetValue))
     }
 
-    /// Returns the load if the same pods used their full request, and at least their target.
+    /// Returns the totals if the same pods used their full request, and at least their target.
     func assumingFullUsage(for target: ResourceMetric.Target) -> UsageTotals {
       let used =
         switch target {

@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// One scaling decision of an autoscaler. Reasons and messages match those of Kubernetes.
 ///
-///     proposal per metric --> maximum --> stabilization --> rate limits and bounds --> size
+///     proposal per metric --> maximum --> stabilization --> rate limits and bounds --> replicas
 struct ScalingDecision {
   let spec: AutoscalerSpec
   let settings: AutoscalerSettings
@@ -56,7 +56,7 @@ struct ScalingDecision {
       : (spec.minReplicas, "Current number of replicas below Spec.MinReplicas")
   }
 
-  /// Returns the desired size, or nil if the metrics allow no decision.
+  /// Returns the desired replica count, or nil if the metrics allow no decision.
   private mutating func computeDesiredReplicas(
     by usage: PodMetricsResponse.Outcome, in view: ClusterView
   ) -> Size? {

@@ -2,20 +2,20 @@ import Base
 
 /// The recent recommendations and scaling changes of one autoscaler, held in the leader's memory.
 struct ScalingHistory: Sendable {
-  /// Each size with the last time at which it was recommended.
+  /// Each replica count with the last time at which it was recommended.
   private var recommendations: [(time: WallTime, replicas: Int64)]
   private var changes: [(time: WallTime, by: Int64)] = []
 
   /// The longest policy period that validation allows.
   private static let periodMax = Duration.seconds(1800)
 
-  /// The earlier history is unknown, so the current size counts as a recommendation: a new leader
-  /// waits a full window before it scales down.
+  /// Starts a history with the current replica count as a recommendation, because earlier ones are
+  /// unknown. A new leader therefore waits a full stabilization window before it scales down.
   init(replicas: Int64, at now: WallTime) {
     recommendations = [(now, replicas)]
   }
 
-  /// Records a recommendation, and returns the size after applying the stabilization windows.
+  /// Records a recommendation, and returns the replica count after stabilization.
   mutating func stabilizeRecommendation(
     _ replicas: Int64, from current: Int64, by spec: AutoscalerSpec, at now: WallTime
   ) -> Int64 {
@@ -35,7 +35,7 @@ struct ScalingHistory: Sendable {
     changes.append((now, change))
   }
 
-  /// Returns the range of sizes that the scaling rate limits allow now.
+  /// Returns the range of replica counts that the scaling rate limits allow now.
   func allowedReplicaRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime)
     -> ClosedRange<Int64>
   {

@@ -8,8 +8,8 @@ import ReconcilerKit
 enum SignerPolicy {
   private static let nodePrefix = "system:node:"
   /// The client identities of the API servers. Node agents let the first run commands in any pod,
-  /// and extension API servers trust the user identities that the second forwards. This matters if
-  /// those servers trust the same CA that signs user certificates.
+  /// and extension API servers trust the user identities that the second forwards. They must not be
+  /// issued to users, because those servers may trust the CA that signs user certificates.
   private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
   /// Returns the reason why the signer must not certify these names and usages, or nil if it may.

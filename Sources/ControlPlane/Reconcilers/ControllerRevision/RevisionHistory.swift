@@ -29,8 +29,8 @@ struct RevisionHistory {
   /// The newest revision, if it has the set's current template.
   var updateRevision: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
 
-  /// Returns the labels whose pods need no update. Users can create revisions too, so several may
-  /// have the current template.
+  /// Returns the revision labels whose pods need no update. Users can create revisions too, so
+  /// several may have the current template.
   func upToDateRevisionLabels(among labels: Set<String>) -> Set<String> {
     labels.filter { self[$0].map(isUpToDate) == true }
   }

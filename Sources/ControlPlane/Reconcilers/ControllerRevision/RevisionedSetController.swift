@@ -52,7 +52,7 @@ extension RevisionedSetController {
     guard let (selector, revisions, pods) = claimRevisionsAndPods(by: owner, in: view) else {
       return .nothing
     }
-    // A stale cache would miss the pods that a previous set orphaned, and create duplicates.
+    // A stale cache would miss orphaned pods from a deleted predecessor, and cause duplicates.
     guard view.syncedRevision >= owner.createRevision else {
       return .waiting(for: owner.createRevision)
     }

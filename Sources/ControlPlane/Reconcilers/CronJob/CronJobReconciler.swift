@@ -111,7 +111,7 @@ public struct CronJobReconciler: WorkloadController {
       return ReconcilePlan.recordingEvents([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.deleteStep)
-      // Clear the list. Otherwise the deleted Jobs would be reported as missing.
+      // Clear `status.active`. Otherwise the deleted Jobs would be reported as missing.
       started.status.active = []
     default: break
     }

@@ -51,7 +51,7 @@ public struct DeploymentReconciler: WorkloadController {
     if let set = view.controller(of: pod, .replicaSet) {
       return view.controller(of: set, .deployment).map { [$0] } ?? []
     }
-    // A pod whose ReplicaSet is deleted counts against the limit until it is deleted too.
+    // A pod whose ReplicaSet is deleted counts against the surge limit until it is deleted too.
     return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []
   }
 
@@ -96,7 +96,7 @@ public struct DeploymentReconciler: WorkloadController {
     let rollout = DeploymentRollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, PinnedConfigCopies.kinds.contains(kind) {
-      // The rollout must wait for the configuration copy, but scaling can proceed.
+      // The rollout must wait for the rejected ConfigMap or Secret copy, but scaling can proceed.
       let steps = rollout.isScalingEvent ? rollout.scalingSteps() : []
       return Self.planWithStatusUpdate(
         rollout, steps, .counts, condition: rollout.configCopyFailureCondition(rejection))
@@ -107,12 +107,12 @@ public struct DeploymentReconciler: WorkloadController {
     return ReconcilePlan(rollout.statusUpdate(.counts, condition: condition).step)
   }
 
-  /// Plans the writes for the rollout options. They may change the template, so they precede the
-  /// creation of its ReplicaSet.
+  /// Plans the writes for configuration copies and automatic rollbacks. They may change the
+  /// template, so they precede the creation of its ReplicaSet.
   private static func planConfigPinsAndRevert(_ rollout: DeploymentRollout, _ random: inout PRNG)
     -> ReconcilePlan?
   {
-    // A source that was written just before the Deployment belongs to the same revision.
+    // A ConfigMap or Secret written just before the Deployment belongs to the same rollout.
     let written = rollout.deployment.modRevision
     if rollout.spec.options.rollsOnChange, !rollout.isObserved,
       rollout.view.syncedRevision < written

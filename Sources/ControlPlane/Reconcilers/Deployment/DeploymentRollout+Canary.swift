@@ -2,8 +2,7 @@ import Objects
 
 /// Tries new configuration on one pod before the others get it.
 extension DeploymentRollout {
-  /// A wait in a rollout that lasts until one pod of the newest ReplicaSet has been ready for long
-  /// enough.
+  /// A pause in a rollout until one pod of the newest ReplicaSet has been ready for long enough.
   struct CanaryState {
     /// The remaining time, or nil while no pod is ready.
     let remaining: Duration?
@@ -21,8 +20,8 @@ extension DeploymentRollout {
     return counts.available > 0 ? nil : CanaryState(remaining: counts.nextAvailable)
   }
 
-  /// Whether the rollout introduces the latest copy of a source. A rollback pins an older copy, so
-  /// it needs no canary.
+  /// Whether the rollout introduces the latest copy of a ConfigMap or Secret. A rollback uses an
+  /// older copy, so it needs no canary.
   private var introducesNewConfiguration: Bool {
     let running = oldSets.filter(\.isActive).map { PinnedConfigCopies(of: $0.template) }
     let latest = latestPins
@@ -35,6 +34,6 @@ extension DeploymentRollout {
   /// surge.
   var oldReplicasDuringCanary: Int64 { min(spec.replicas, spec.podsMax - 1) }
 
-  /// The size that the newest set may currently be scaled up to.
+  /// The replica count that the newest ReplicaSet may currently be scaled up to.
   var newSetReplicasMax: Int64 { canary == nil ? spec.replicas : 1 }
 }

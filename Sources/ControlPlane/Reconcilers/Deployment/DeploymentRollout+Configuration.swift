@@ -7,8 +7,8 @@ import ReconcilerKit
 ///
 ///     a source changes --> one Txn: create a copy, and pin it in the template --> a rollout
 ///
-/// A pin is updated only when its source changes, not whenever the two differ, so that a rollback
-/// to older pins is not undone.
+/// A pin maps a source (the ConfigMap or Secret) to an immutable copy. It is updated only when the
+/// source changes, not whenever the two differ, so that a rollback to older pins is not undone.
 extension DeploymentRollout {
   private typealias Source = PinnedConfigCopies.SourceReference
 
@@ -23,8 +23,8 @@ extension DeploymentRollout {
     return pins
   }
 
-  /// Returns the step that adopts a pinned copy, which an earlier Deployment orphaned together with
-  /// its revision.
+  /// Returns the step that adopts a pinned copy, which a deleted Deployment orphaned together with
+  /// its ReplicaSet.
   func adoptOrphanedCopyStep() -> WriteStep? {
     for set in sets {
       for (source, name) in PinnedConfigCopies(of: set.template).copies.sorted(by: { $0.1 < $1.1 })

@@ -17,7 +17,7 @@ extension DeploymentRollout {
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
     guard view[setKey] == nil else { return .collision }
-    // If the available capacity is unknown, the set starts empty and is scaled up later.
+    // If the number of pods that may be added is unknown, start at 0 and scale up later.
     let replicas =
       usesReplicaOverride ? 0 : min(newSetReplicasMax, maxAllowedReplicas(for: nil) ?? 0)
     let message = "Scaled up replica set \(setKey.name) from 0 to \(replicas)"

@@ -2,22 +2,22 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Lets another controller decide the sizes of the sets; see `ReplicaOverride`.
+/// Lets another controller decide the replica counts of the ReplicaSets; see `ReplicaOverride`.
 extension DeploymentRollout {
   static let replicaOverrideSwitch = ObjectKey(
     .configMap, namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
   static let replicaOverrideReason = "RolloutSteered"
 
-  /// Whether another controller sizes the sets. A first rollout, or one without pods, has no
-  /// traffic to protect and does not wait for an override.
+  /// Whether another controller scales the ReplicaSets. A first rollout, or one without pods, has
+  /// no traffic to protect and does not wait for an override.
   var usesReplicaOverride: Bool {
     spec.options.usesReplicaOverride && spec.isRolling && view[Self.replicaOverrideSwitch] != nil
       && (replicaOverride != nil || oldSets.contains(where: \.isActive))
   }
 
-  /// The replica override, or nil unless it keeps one existing ReplicaSet at full size. An override
-  /// from a copied manifest, or one whose ReplicaSets were deleted, would leave the Deployment
-  /// without pods.
+  /// The replica override, or nil unless it keeps one existing ReplicaSet at the full replica
+  /// count. An override from a copied manifest, or one whose ReplicaSets were deleted, would leave
+  /// the Deployment without pods.
   private var replicaOverride: ReplicaOverride? {
     let replicaOverride = deployment.meta.annotations[ReplicaOverride.annotation].flatMap(
       ReplicaOverride.init)

@@ -37,9 +37,9 @@ extension DeploymentRollout {
     return set
   }
 
-  /// Restores the fallback set's template, like `kubectl rollout undo`. Skipped if its copies are
-  /// missing, because it would then use the latest configuration, which may be the cause of the
-  /// failure.
+  /// Restores the template of the last completed rollout, like `kubectl rollout undo`. Skipped if
+  /// its ConfigMap or Secret copies are missing, because it would then use the latest
+  /// configuration, which may be the cause of the failure.
   func revertStep() -> WriteStep? {
     guard spec.options.revertsOnFailure, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
       set.key != newSet?.key, !set.isBeingDeleted, !referencesDeletedCopy(set.template),

@@ -3,12 +3,12 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Computes the size of each ReplicaSet. After every step, there are at most `replicas` plus the
-/// surge in pods, and at least as many available pods as the strategy requires.
+/// Computes the replica count of each ReplicaSet. After every write, there are at most `replicas`
+/// plus `maxSurge` pods, and at least as many available pods as the strategy requires.
 extension DeploymentRollout {
   // MARK: - Scaling the Deployment
 
-  /// Whether a set was sized for a different replica count (isScalingEvent).
+  /// Whether the Deployment's replica count changed since a ReplicaSet was scaled (isScalingEvent).
   var isScalingEvent: Bool {
     sets.contains { $0.isActive && $0.desired != nil && $0.desired != spec.replicas }
   }
@@ -32,15 +32,15 @@ extension DeploymentRollout {
       ? scaleProportionally(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
   }
 
-  /// Scaling up is limited by the available capacity.
+  /// Scaling up is limited by the number of pods that `maxSurge` still allows.
   private func scaleReplicaSet(_ index: Int, to replicas: Int64) -> WriteStep? {
     let set = sets[index]
     if set.isBeingDeleted { return nil }
     guard replicas > set.replicas else { return scaleStep(set, to: replicas) }
     guard let capacity = maxAllowedReplicas(for: index) else { return nil }
     let reachable = max(set.replicas, min(replicas, capacity))
-    // Without capacity the set is left unchanged, because updating its annotations would make the
-    // scaling look complete.
+    // If no pod may be added, leave the ReplicaSet unchanged, because updating its annotations
+    // would make the scaling look complete.
     return reachable > set.replicas ? scaleStep(set, to: reachable) : nil
   }
 
@@ -52,7 +52,7 @@ extension DeploymentRollout {
   private func scaleProportionally(_ active: [Int], to targetTotal: Int64) -> [WriteStep] {
     let total = active.reduce(0) { $0 + sets[$1].replicas }
     let toAdd = targetTotal - total
-    // Largest first. Among equal sizes, the newest first when scaling up, and the oldest first when
+    // Most replicas first. On a tie, the newest first when scaling up, and the oldest first when
     // scaling down.
     let order = active.sorted { lhs, rhs in
       if sets[lhs].replicas != sets[rhs].replicas {
@@ -69,8 +69,8 @@ extension DeploymentRollout {
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
     var steps: [WriteStep] = []
     var spare = toAdd > 0 ? maxAllowedReplicas(for: nil) ?? 0 : 0
-    // Limit the size. With a surge far above 100%, a ReplicaSet would otherwise create pods that
-    // the next step deletes.
+    // Limit the replica count. With a surge far above 100%, a ReplicaSet would otherwise create
+    // pods that the next step deletes.
     let sizeMax = min(2 * spec.replicas, Int64(Int32.max))
     for (index, proportionalSize) in zip(order, sizes) {
       let set = sets[index]
@@ -78,8 +78,7 @@ extension DeploymentRollout {
       let growth = min(max(0, size - set.replicas), spare)
       spare -= growth
       let reachable = size > set.replicas ? set.replicas + growth : size
-      // A set that cannot grow yet keeps its annotations, so that it is retried when there is
-      // capacity.
+      // A ReplicaSet that cannot grow yet keeps its annotations, so that its scaling is retried.
       if reachable < size && growth == 0 { continue }
       if let step = scaleStep(set, to: reachable) { steps.append(step) }
     }
@@ -161,10 +160,10 @@ extension DeploymentRollout {
     }
   }
 
-  /// The maximum number of pod guards in a transaction. With more unready pods, none are guarded.
+  /// The maximum number of pod preconditions in a transaction. With more unready pods, it has none.
   private static let guardsMax = 40
 
-  /// Returns guards that the set's unready pods are still unready, because the cache may be stale.
+  /// Returns preconditions that the unready pods are unchanged, because the cache may be stale.
   private func unreadyPodGuards(of set: OwnedReplicaSet) -> [StepPrecondition] {
     let unready = view.controlledObjects(.pod, by: set.object).filter {
       $0.isActivePod && $0.pod?.isReady == false

@@ -101,8 +101,8 @@ extension DeploymentRollout {
     case replicaOverride
   }
 
-  /// Returns the step that updates the status, if it is outdated, and the time until it expires.
-  /// The revision of a new set is written in the same step, which saves a write.
+  /// Returns the step that updates an outdated status, and the time until the status must be
+  /// checked again. A new ReplicaSet's revision is written in the same step, which saves a write.
   func statusUpdate(
     _ scope: StatusUpdateScope, condition: Condition? = nil, collisions: Int64? = nil,
     revision: Int64? = nil

@@ -11,7 +11,7 @@ struct DeploymentRollout {
   let spec: DeploymentSpec
   /// The Deployment's ReplicaSets, oldest first.
   let sets: [OwnedReplicaSet]
-  /// The index of the set that has the Deployment's template. If there are several, the oldest.
+  /// The index of the ReplicaSet that has the Deployment's template. If several do, the oldest.
   let newSetIndex: Int?
   let copies: [ImmutableConfigCopy]
   let view: ClusterView
@@ -39,16 +39,16 @@ struct DeploymentRollout {
   var newSet: OwnedReplicaSet? { newSetIndex.map { sets[$0] } }
   var oldSets: [OwnedReplicaSet] { sets.indices.filter { $0 != newSetIndex }.map { sets[$0] } }
 
-  /// The revision number for the newest template: higher than those of all other sets.
+  /// The revision number for the newest template: higher than those of all other ReplicaSets.
   var nextRevision: Int64 { saturatingSum(oldSets.map(\.revision).max() ?? 0, 1) }
 
   // MARK: - Existing pods
 
-  /// Returns an upper bound for a set's pod count while the set is not modified. Nil if its
-  /// controller has not observed the current spec, and may still create pods for an earlier size.
+  /// Returns an upper bound for a ReplicaSet's pod count while it is not modified. Nil if its
+  /// controller has not observed the current spec, and may still create pods for an earlier spec.
   ///
   /// An up-to-date status counts every pod created before it, and `ReplicaSetReconciler` creates
-  /// later pods only up to the current size. The pods in the cache are less reliable, because they
+  /// later pods only up to `spec.replicas`. The pods in the cache are less reliable, because they
   /// may be older than the status.
   private func podCountUpperBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
@@ -69,8 +69,8 @@ struct DeploymentRollout {
     return revision > view.syncedRevision ? revision : nil
   }
 
-  /// Returns the maximum size of a set, or of a new set for nil, that keeps the Deployment within
-  /// its pod limit. Nil if that is not known yet.
+  /// Returns the maximum replica count of a ReplicaSet (a new one for nil) that keeps the
+  /// Deployment within `replicas` plus `maxSurge` pods. Nil if that is not known yet.
   ///
   /// Kubernetes counts the sets' desired replicas, so pods that a set has not deleted yet can
   /// exceed the surge. Here they count until they are terminating.
@@ -112,8 +112,8 @@ struct DeploymentRollout {
     /// An upper bound on the number of ready pods.
     let ready: Int64
 
-    /// Returns how many available pods are certain to remain if the set is scaled to `replicas`. It
-    /// deletes unready pods first, but may then delete available pods before merely ready ones.
+    /// Returns how many available pods are certain to remain after scaling to `replicas`. Unready
+    /// pods are deleted first, but available pods may be deleted before those that are only ready.
     func minAvailablePods(at replicas: Int64) -> Int64 {
       max(0, available - max(0, ready - replicas))
     }
@@ -129,8 +129,7 @@ struct DeploymentRollout {
 
   // MARK: - Steps
 
-  /// Returns the step that scales a set and updates its size annotations, or nil if both are up to
-  /// date.
+  /// Returns the step that scales a ReplicaSet and updates its replica annotations, if needed.
   func scaleStep(_ set: OwnedReplicaSet, to replicas: Int64, guards: [StepPrecondition] = [])
     -> WriteStep?
   {

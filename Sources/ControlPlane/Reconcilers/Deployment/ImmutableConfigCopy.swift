@@ -7,8 +7,8 @@ import ReconcilerKit
 struct ImmutableConfigCopy {
   let object: StoredObject
   let source: PinnedConfigCopies.SourceReference
-  /// Incremented with each change of the source. The copy with the highest version is the source as
-  /// last seen. It is stored on the copy because a rollback would lose it on the Deployment.
+  /// Incremented with each change of the source, so the highest version has the source's last known
+  /// data. It is stored on the copy, because a rollback would revert it on the Deployment.
   let version: Int64
 
   private static let sourceAnnotation = "keelson.dev/copy-of"

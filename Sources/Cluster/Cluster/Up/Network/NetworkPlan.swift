@@ -9,8 +9,8 @@ struct NetworkPlan: Hashable, Sendable {
   /// Whether the network was created at the cluster's last start. The other settings are stored
   /// either way.
   var isOn = false
-  /// The number of leading nodes that share the host's network namespace: the first node, and any
-  /// that predate the network. Nil until the cluster has had a network.
+  /// How many nodes, counted from the first, share the host's network namespace: the first node,
+  /// and any that were created before the network. Nil until the cluster has had a network.
   var hostNodeCount: Int?
   var nodeRange = IPv4Range(IPv4Address(bits: 0x0AF3_0000), prefixLength: 24)
   /// Nil for an IPv4-only cluster.

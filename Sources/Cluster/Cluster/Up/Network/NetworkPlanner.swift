@@ -116,8 +116,8 @@ struct NetworkPlanner {
   }
 
   /// Switches to the second default pod range, because another cluster on this host uses the first.
-  /// The host routes parts of that range to the other cluster's additional nodes, and cannot tell
-  /// which addresses are in use there.
+  /// The host routes parts of the first range to the other cluster's network namespaces, and cannot
+  /// tell which addresses are in use there.
   private func switchToSecondDefaultPodRange(_ settings: inout NodeSettings) throws {
     guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isClusterRunning()

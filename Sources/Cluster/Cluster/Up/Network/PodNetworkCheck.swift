@@ -108,8 +108,8 @@ struct PodNetworkCheck {
         Probe(action: "reach the cluster DNS server (\(network.nameServer))") {
           try client.pod.sendDNSQuery(api.address.reverseName, at: network.nameServer)
         })
-      // Test other hosts first, because the API server is on another host too, and their failures
-      // would explain an API failure.
+      // Test other hosts first. The API server may be on one of them, so a failure to reach them
+      // would explain a failure to reach the API.
       probes += exchange(&remote, with: [])
       if apiSkipReason == nil {
         probes.append(

@@ -47,7 +47,7 @@ final class StatusSocketServer {
       guard let self, children.count < Self.childrenMax else { return }
       var specification = program.specification
       specification.descriptors = [nil, client.rawValue, nil]
-      // The client reports an empty response as a failure.
+      // If the spawn fails, the client gets an empty response and reports it as a failure.
       if let child = try? Process.spawn(specification) { children[child.pid] = loop.now }
       extendLifetime(client)
     }

@@ -2,8 +2,8 @@
 public enum HostReconnectionPlan {
   public enum Step: Hashable, Sendable {
     case stopHost
-    /// Fetches the server list again, because the host agent may have rewritten the old list before
-    /// it stopped.
+    /// Fetches the server list again, because the host agent may have overwritten it with the old
+    /// list before it stopped.
     case fetchServers
     case moveMemberDataAside
     /// Restarts the host agent, and the processes that have the old server addresses.

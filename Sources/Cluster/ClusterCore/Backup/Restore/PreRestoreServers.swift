@@ -16,8 +16,8 @@ public struct PreRestoreServers: Hashable, Sendable {
 
   public func contains(uid: String) -> Bool { hosts.contains { $0.uid == uid } }
 
-  /// Adds the servers among `old`, and keeps existing entries, because a repeated restore no longer
-  /// sees the servers that it removed.
+  /// Adds the store and control plane hosts among `old`. Existing entries are kept, because a
+  /// repeated restore no longer sees the hosts that the first attempt removed.
   public mutating func add(_ old: [Host], bug: LifecycleBug? = nil) {
     guard !bug.is(.restoreKeepsOldServers) else { return }
     hosts += old.filter { $0.roles.isServer && !addresses.contains($0.address) }

@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// One server's record of a conflict between a restored cluster and the original cluster.
+/// One host's saved state about a conflict between a restored cluster and the original cluster.
 ///
 /// A cluster is serving if it has a quorum and a connected node. If the original has been serving
 /// since the restore, it has data and workloads that the restored cluster lacks, so it keeps
@@ -17,8 +17,8 @@ public struct RestoreConflict: Hashable, JSONRecord {
   private var other: IPv4Address?
   private var otherSeen: WallTime?
 
-  /// The time that a cluster which starts after the restore has to receive the `RestoreNotifier`.
-  /// Reaching a quorum during this time does not count as serving.
+  /// How long a cluster that starts after the restore is given to be notified of it by
+  /// `RestoreNotifier`. Reaching a quorum during this time does not count as serving.
   public static let startupPeriod = Duration.seconds(30)
   private static let observationTTL = Duration.seconds(30)
 
@@ -64,8 +64,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
 
   // MARK: - Both clusters
 
-  /// Records that the other cluster is running. A recent record is not updated, to avoid disk
-  /// writes.
+  /// Records that the other cluster is running. To avoid disk writes, a recent timestamp is kept.
   public mutating func recordOtherCluster(at address: IPv4Address, now: WallTime) {
     if !wasOtherClusterSeen(within: Self.observationTTL / 3, now) {
       (other, otherSeen) = (address, now)

@@ -1,6 +1,6 @@
 import Base
 
-/// The record of a restore that has started to change a host and has not finished.
+/// The saved progress of a restore that has started to change a host and has not finished.
 public struct RestoreJournal: Hashable, JSONRecord {
   /// The `BackupManifest.identifier` of the archive.
   public var archive: String

@@ -74,7 +74,7 @@ public struct RestoredHosts: Hashable, Sendable {
 }
 
 extension HostMembershipHistory {
-  /// Adds the removals, and the hosts whose names are not known yet. It replaces no known host.
+  /// Marks `uids` as removed, and adds the hosts whose names are not known yet.
   public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
     recordHosts(HostList(), removed: uids)
     for host in hosts where !hasHost(named: host.name) {

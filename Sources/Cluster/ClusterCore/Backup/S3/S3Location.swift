@@ -26,7 +26,6 @@ public struct S3Location: Hashable, Sendable, LosslessStringConvertible {
 
   public var description: String { "\(Self.scheme)\(bucket)/\(key)" }
 
-  /// Whether the location is a bucket or ends with a slash.
   public var isPrefix: Bool { key.isEmpty || key.hasSuffix(bytes: "/") }
 
   /// Returns the location of `name` below this one. An empty name returns the prefix itself.

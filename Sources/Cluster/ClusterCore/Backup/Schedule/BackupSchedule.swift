@@ -75,8 +75,8 @@ public struct BackupSchedule: Hashable, JSONRecord {
     keysDigest = digest
   }
 
-  /// Records the mount point that contains the backup directory. Returns the earlier one instead if
-  /// that is no longer mounted.
+  /// Records the mount point that contains the backup directory, and returns nil. If the previously
+  /// recorded one is no longer mounted, keeps and returns that one instead.
   public mutating func observeMountPoint(_ current: String, of path: String) -> String? {
     if directory == path, let mountPoint, mountPoint.utf8.count > current.utf8.count {
       return mountPoint

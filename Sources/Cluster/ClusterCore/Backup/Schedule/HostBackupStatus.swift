@@ -1,7 +1,7 @@
 public import Base
 
-/// The state of one host's scheduled backups, stored under `HostBackupStatus.key(of:)`. Nodes can read
-/// that key, so a record must contain no secret.
+/// The state of one host's scheduled backups, stored under `HostBackupStatus.key(of:)`. Nodes can
+/// read that key, so the value must contain no secret.
 public struct HostBackupStatus: Hashable, JSONRecord {
   /// The host that takes the backups. In a single-host cluster it is `HostBackupStatus.singleHost`.
   public private(set) var host: String

@@ -2,8 +2,8 @@ public import Base
 
 /// The steps by which `keelson up` gives a host another address or other roles.
 ///
-/// The cluster's record changes before the host's own settings, so a rejection changes nothing.
-/// Repeating the command finishes an interrupted change.
+/// The host's record in the store changes before its local settings, so a rejected request changes
+/// nothing. Repeating the command finishes an interrupted change.
 public enum HostReconfigurationPlan {
   /// The flags of `keelson up` that request a change.
   public struct Request: Hashable, Sendable {
@@ -37,9 +37,9 @@ public enum HostReconfigurationPlan {
   }
 
   public enum Step: Hashable, Sendable {
-    /// Requests that a control plane host update the store member and the record.
+    /// Requests that a control plane host update this host's store member and its `Host` record.
     case requestUpdate(Host)
-    /// Updates the store member and the record with this host's own credentials.
+    /// Updates this host's store member and its `Host` record with its own credentials.
     case update(Host)
     /// Stops the components that the host no longer needs, or needs with other flags.
     case stopComponents(for: Host)
@@ -65,7 +65,7 @@ public enum HostReconfigurationPlan {
     if request.roles == nil, old.mismatch(with: record) == .rolesChanging {
       throw .rolesChanging(record.roles)
     }
-    // Only a host that has changed can have files of other roles.
+    // Only a host whose address or roles have changed can have files of other roles.
     let unused = old.generation > 0 ? observed.rolesWithFiles.subtracting(old.roles) : []
     var steps: [Step] = unused.isEmpty ? [] : [.deleteFiles(unused)]
     if request.roles != nil {
@@ -75,8 +75,8 @@ public enum HostReconfigurationPlan {
       if let update = try addressUpdateStep(to: new, request, observed) {
         steps.append(update)
       } else {
-        // The store is down until this host starts, so the host agent updates the record after the
-        // start.
+        // The store is down until this host starts, so the host agent updates the `Host` record in
+        // the store after the start.
         new.generation = max(old.generation, record.generation) + 1
       }
     } else if !request.changesAPIAddress {
@@ -101,7 +101,7 @@ public enum HostReconfigurationPlan {
     return .requestUpdate(new)
   }
 
-  /// Returns nil for the only store member.
+  /// Returns the step that stores the new address, or nil if this host has the only store member.
   private static func addressUpdateStep(to new: Host, _ request: Request, _ observed: ObservedState)
     throws(HostChangeError) -> Step?
   {

@@ -25,7 +25,7 @@ public struct RebootSafetyCheck {
     }.map { $0["message"]?.string ?? "unknown problem" }
   }
 
-  /// Returns the service that a healthy cluster loses while the host is down, if any.
+  /// Returns what a healthy cluster would lack while the host is down, or nil if nothing.
   public func outageReason(without host: Host) -> String? {
     let others = (status["hosts"]?.array ?? []).filter { $0["name"]?.string != host.name }
       .compactMap { $0["roles"]?.string.flatMap { HostRoles($0) } }

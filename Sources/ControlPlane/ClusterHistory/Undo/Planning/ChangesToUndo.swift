@@ -56,8 +56,8 @@ struct ChangesToUndo {
     reader.undoTag(of: entry)?.command == tag.command
   }
 
-  /// Returns the revision before the first selected change of an object or its namespace. The pods
-  /// of a namespace are deleted before their workloads.
+  /// Returns the revision before the first selected change of an object, or before the deletion of
+  /// its namespace or CRD. The latter matters because a namespace's pods are deleted first.
   func revisionBefore(_ key: ObjectKey) -> Int64 {
     guard let first = firstEntries[key]?.revision else { return until }
     let deletions = key.containers.compactMap { selectedDeletion(of: $0, at: first)?.revision }
@@ -205,7 +205,8 @@ struct ChangesToUndo {
       && second.time.milliseconds - first.time.milliseconds < Self.commandMilliseconds
   }
 
-  /// `kubectl delete -f` can delete the contents of a namespace just before the namespace.
+  /// Adds a note about objects that the user deleted just before their namespace, as `kubectl
+  /// delete -f` can do.
   private mutating func reportEarlierDeletions() {
     guard let key = reader.named, key.kind == .namespace, let deletion = firstEntries[key],
       !deletion.operation.leavesActive
@@ -253,10 +254,10 @@ struct ChangesToUndo {
     }
     guard let first = deletions.map(\.revision).min() else { return }
     let collector = WriteOrigin.clientName(ofController: "garbage-collector")
-    // The revision of the last write to a selected object that is being deleted, for each pair of
-    // operator and namespace.
+    // For each operator and namespace, the revision of the operator's last write to a selected
+    // custom object that is being deleted. Its earlier deletions there count as cleanup.
     var finalizations: [[Bytes]: Int64] = [:]
-    // After this time, only the garbage collector's deletions are read to find their owners.
+    // After this time, only deletions by the garbage collector are checked for a deleted owner.
     var cleanupEnd = Int64.min
     for entry in index.entries(after: first - 1, through: reader.request.revision)
     where !entry.operation.leavesActive && reader.isUndoable(entry) {

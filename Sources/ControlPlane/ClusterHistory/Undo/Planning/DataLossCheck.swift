@@ -8,10 +8,10 @@ import Registry
 
 /// Finds the writes of an undo that delete a volume, or objects that the undo does not list.
 ///
-/// It does not rely on the forecast, which knows nothing of operators and external provisioners.
+/// It does not use the `keelson plan` forecast, which ignores operators and external provisioners.
 struct DataLossCheck {
   private(set) var conflicts: [String] = []
-  /// The volumes that may get the reclaim policy `Delete` only when they are bound again.
+  /// The volumes whose reclaim policy must not become `Delete` until they are bound again.
   private(set) var awaitingBinding: Set<ObjectKey> = []
   private let selection: ChangesToUndo
   private let reader: HistoryReader

@@ -17,7 +17,7 @@ extension HistoryReader {
         AccessAttributes($0.action.rawValue, $0.key.kind, in: $0.key.scope, name: $0.key.name))
     }
     guard isAllowed, !writes.isEmpty else { return nil }
-    // Other namespaces matter only through the resources that their pods use.
+    // From other namespaces, include only pods, because they use the nodes' resources.
     let scopes = Set(writes.map(\.key.scope))
     let objects = request.view.objects(in: .registry).filter { object in
       guard let key = object.objectKey, key.kind != .event else { return false }

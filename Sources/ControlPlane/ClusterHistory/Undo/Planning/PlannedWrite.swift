@@ -14,7 +14,7 @@ struct PlannedWrite {
   let target: JSONObject?
   var managedFields: JSONValue?
 
-  /// Dependencies precede workloads, and webhooks follow the workloads they need.
+  /// The sort key: dependencies precede workloads, and webhooks follow the workloads they need.
   var order: (Int, Bytes) {
     let first: [Kind] = [
       .customResourceDefinition, .namespace, .priorityClass, .storageClass, .runtimeClass,

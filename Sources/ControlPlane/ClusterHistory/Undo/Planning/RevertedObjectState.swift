@@ -16,7 +16,7 @@ struct RevertedObjectState {
   private(set) var target: JSONObject?
   /// The stored version before the first selected change, if there was one.
   private var original: JSONObject?
-  /// The selected deletion whose preceding version is `target`.
+  /// The deletion that the undo reverts. `target` is the version before it.
   private(set) var deletion: Entry?
   /// The owners that the object had, if an earlier undo has restored it.
   private(set) var formerOwners: [MetaV1.OwnerReference] = []
