@@ -8,7 +8,7 @@ extension ObjectRegistry {
   /// The maximum length of an Event's message, at which Kubernetes' recorder truncates it.
   private static let messageBytesMax = 1024
 
-  /// Adds the Event of a `Step` to the transaction. In a missing or terminating namespace, the
+  /// Adds the Event of a `WriteStep` to the transaction. In a missing or terminating namespace, the
   /// Event is dropped, so that it does not block the change itself.
   func recordEvent(
     _ planned: PlannedEvent, in view: ClusterView, context: inout PlanContext,

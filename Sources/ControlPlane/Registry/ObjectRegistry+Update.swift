@@ -20,8 +20,8 @@ extension ObjectRegistry {
     let rules = KindRules[key.kind]
     let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old)
     let admission = context.admission
-    // The old object gets newer defaults and loses empty fields that were once stored, so that
-    // these do not count as changes.
+    // Apply the current defaults to the old object, and drop the empty fields that earlier releases
+    // stored, so that these do not count as changes.
     var before = current
     rules.defaults(&before)
     before = before.inSerializedForm(of: key.kind)

@@ -3,12 +3,12 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Converts intents to store writes: applies defaults, admission and validation, sets the uid and
+/// Converts `WriteIntent`s to a Txn: applies defaults, admission and validation, sets the uid and
 /// generation, handles owner references and finalizers, and preserves unknown fields. Reconcilers,
 /// CLI commands and the API server share this code, so a ReplicaSet's pod follows the same rules as
 /// a user's.
 ///
-///     Step --> intents to values --> compares and writes of one Txn
+///     WriteStep --> objects --> compares and writes of one Txn
 ///                   ^ view: namespaces for admission, and existing objects
 public struct ObjectRegistry: Sendable {
   /// The component name in Events (`source.component`).

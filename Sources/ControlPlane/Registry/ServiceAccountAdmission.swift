@@ -38,8 +38,8 @@ enum ServiceAccountAdmission {
     return nil
   }
 
-  /// Rejects a Secret that the pod newly uses, if its account enforces a list that does not include
-  /// it.
+  /// Rejects a newly referenced Secret if the pod's service account enforces its list of mountable
+  /// Secrets and does not list it.
   static func checkSecrets(
     of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
   ) throws(WriteRejection) {

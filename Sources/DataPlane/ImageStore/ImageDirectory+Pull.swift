@@ -79,7 +79,7 @@ extension RegistrySettings {
       throw .settings(file: path, reason: error.description)
     }
     var settings = try RegistrySettings(text ?? Bytes(), file: path)
-    // As in k3s, a variable with this prefix applies only to image pulls.
+    // As in k3s, a proxy variable with the prefix `CONTAINERD_` applies only to image pulls.
     settings.proxies = HTTPProxySettings {
       Machine.environmentValue("CONTAINERD_" + $0) ?? Machine.environmentValue($0)
     }

@@ -8,11 +8,11 @@ import Linux
 ///     blobs/<digest>     manifests, configurations and compressed layers, all verified
 ///     layers/<diff id>/  unpacked layers, in the format of overlayfs
 ///     directories/<diff id>  the `LayerDirectoryProperties` of an unpacked layer
-///     metadata/<id>/     the metadata layer of an image that needs one; see `DirectoryMetadataLayerPlan`
+///     metadata/<id>/     an additional layer for some images; see `DirectoryMetadataLayerPlan`
 ///     partial/<digest>   downloads that can be resumed, and the records of `BlobReusePolicy`
 ///     holds/<id>-<hash>  a link to the directory of a pod that uses the image
 ///     work/<random>/     see `ImageWorkspace`
-///     lock               held briefly to change the catalog, the holds or the claims
+///     lock               held briefly to change the catalog, `holds` or a workspace's `claims`
 ///
 /// Blobs and layers are added and removed by renaming, so a crash never leaves a partial one.
 public struct ImageDirectory: Sendable {
@@ -50,7 +50,7 @@ public struct ImageDirectory: Sendable {
     do throws(ImageError) {
       return try ImageCatalog(bytes, file: catalogFile)
     } catch {
-      // The spare file holds a copy of the last catalog that was written.
+      // The catalog is corrupt, so read the spare file, a copy of the last one that was written.
       return try ImageCatalog(read(catalogFile + ".spare") ?? bytes, file: catalogFile)
     }
   }

@@ -9,7 +9,7 @@ struct RolloutOptions {
   let rollsOnChange: Bool
   /// How long the first pod with new configuration must stay ready.
   let canarySeconds: Int64
-  /// Whether another controller decides how the rollout proceeds.
+  /// Whether an annotation lets another controller set the replica counts of the ReplicaSets.
   let usesReplicaOverride: Bool
 
   init(of deployment: StoredObject) {

@@ -54,9 +54,8 @@ enum TemplateHash {
     return set.spec.template
   }
 
-  /// Returns the template as this version would store it in a ReplicaSet, with every quantity as a
-  /// plain number. Older templates may lack fields that are now always written, and 128Mi equals
-  /// 134217728.
+  /// Returns the template in the current storage format, with quantities as plain numbers, so that
+  /// templates compare equal despite missing default fields or different units (128Mi, 134217728).
   private static func normalized(_ template: CoreV1.PodTemplateSpec) -> JSONValue {
     guard let type = Schema.kubernetes.type(of: .replicaSet) else { return template.value }
     let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inSerializedForm(
@@ -65,8 +64,7 @@ enum TemplateHash {
   }
 
   /// Returns the template with sorted fields, and without its hash label, nulls, empty labels and
-  /// annotations, and empty fields that are not stored. It thus equals templates from releases that
-  /// stored those fields.
+  /// annotations, and the empty fields that only earlier releases stored.
   static func canonicalJSON(_ template: JSONValue) -> JSONValue {
     guard let object = template.object else { return template }
     var template = CoreV1.PodTemplateSpec(

@@ -13,7 +13,7 @@ struct ResourceClaim {
     self.object = object
   }
 
-  /// Returns the claim of a pod's entry, or the reason why the pod cannot use it.
+  /// Returns the claim for an entry of a pod's `resourceClaims`. Throws if the pod cannot use it.
   static func findUsableClaim(
     _ entry: PodResourceClaim, of pod: StoredObject, read: (ObjectKey) -> StoredObject?
   ) throws(UnschedulableError) -> ResourceClaim {
@@ -63,8 +63,8 @@ struct ResourceClaim {
     return .updateStatus(from: object, to: updated.json)
   }
 
-  /// Returns the write that removes a consumer. The devices become free with the last one, unless
-  /// another program has allocated them.
+  /// Returns the write that removes a consumer from `reservedFor`. Removing the last consumer also
+  /// deallocates the devices, unless another program allocated them.
   func releaseIntent(by uid: String) -> WriteIntent {
     var updated = view
     updated.status.reservedFor.removeAll { $0.uid == uid }

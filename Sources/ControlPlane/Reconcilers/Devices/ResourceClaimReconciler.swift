@@ -62,7 +62,8 @@ public struct ResourceClaimReconciler: Reconciler {
 
   // MARK: - Pods
 
-  /// Plans one step for the first claim entry that needs one. Each write triggers another plan.
+  /// Plans one write, for the first of the pod's `resourceClaims` that needs to be created or
+  /// reserved. That write triggers the next reconcile.
   private static func planMissingClaim(
     for pod: StoredObject, in view: ClusterView, _ random: inout PRNG
   ) -> ReconcilePlan {

@@ -4,8 +4,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The desired state of a pod, as sent to its node. Besides the pod's metadata and spec, it
-/// contains data from objects that the node may not read:
+/// Builds a desired pod: the JSON value that tells a node to run a pod. Besides the pod's metadata
+/// and spec, it contains data from objects that the node may not read:
 ///
 ///     node            the Node's labels, for a pod with node constraints
 ///     services        the Services for its environment variables; see `ServiceLinks`
@@ -18,14 +18,14 @@ import Registry
 ///
 /// `csiDrivers` has the spec of each CSIDriver that the pod's volumes use.
 ///
-/// `origin` is for the record that the node retains after the pod is deleted. It contains the
-/// namespace's uid, the controller, and the reason for a preemption or eviction.
+/// `origin` is stored in the node's archive of deleted pods. It contains the namespace's uid, the
+/// controller, and the reason for a preemption or eviction.
 ///
 /// A deletion may include `drainSeconds`, which `DrainReconciler` later removes. That reconciler
 /// also adds `drained`.
 struct DesiredPodRecordBuilder {
   private(set) var value = JSONObject()
-  /// Guards on the objects that the value was derived from.
+  /// The preconditions that the objects read for this desired pod are unchanged in the store.
   private(set) var guards: [StepPrecondition]
   private let pod: StoredObject
   private let node: ObjectKey
@@ -35,8 +35,8 @@ struct DesiredPodRecordBuilder {
   private static let unsentAnnotations = [
     "kubectl.kubernetes.io/last-applied-configuration", Scheduler.verdictsAnnotation,
   ]
-  /// Each claim uses two of a transaction's 128 compares. The remaining claims are handled by later
-  /// plans.
+  /// The maximum number of claims per write, as each uses two of a transaction's 128 compares.
+  /// Later writes add the remaining claims.
   private static let claimsPerStepMax = 30
   private static let driversPerStepMax = 2
   private static let resourceClaimsPerStepMax = 1
@@ -69,7 +69,7 @@ struct DesiredPodRecordBuilder {
 
   private var source: CoreV1.Pod { CoreV1.Pod(pod) }
 
-  /// Computed once, in the write that notifies the node of the deletion.
+  /// Returns how long the node waits before it stops a deleted pod. It is computed only once.
   private func drainSeconds(previous: JSONObject) -> JSONValue? {
     if CoreV1.Pod(previous).metadata.deletionTimestamp != nil {
       return previous[PodTrafficDrainState.delayField]
@@ -211,7 +211,7 @@ struct DesiredPodRecordBuilder {
     return Set(volumes.compactMap { $0["csi"]?["driver"]?.string })
   }
 
-  /// A spec stays after its CSIDriver is deleted, so that the pod's volumes remain valid.
+  /// Returns the CSIDriver specs. Those of deleted drivers are kept, so the volumes remain valid.
   private mutating func csiDriversField(previous: JSONObject) -> JSONValue? {
     var drivers = previous
     var remaining = Self.driversPerStepMax

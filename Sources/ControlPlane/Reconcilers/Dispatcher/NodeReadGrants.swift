@@ -3,7 +3,8 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// The store keys that authorize a node to read the ConfigMaps and Secrets that its pods use.
+/// Manages grants: the store keys that authorize a node to read the ConfigMaps and Secrets that its
+/// pods use.
 ///
 /// A grant is written in the transaction that sends a pod to the node. Its value lists the pods
 /// that need it, so a dispatcher replica that has not seen the newest pod cannot revoke it.

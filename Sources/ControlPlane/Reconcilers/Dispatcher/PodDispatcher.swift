@@ -2,12 +2,12 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Sends pods to their nodes. For every bound pod, it writes a `DesiredPodRecordBuilder` to
-/// `/nodes/<node>/desired/pods/<uid>`, and lets the node read the pod's ConfigMaps and Secrets
-/// (`NodeReadGrants`).
+/// Sends pods to their nodes. For every bound pod, it writes a desired pod (see
+/// `DesiredPodRecordBuilder`) to `/nodes/<node>/desired/pods/<uid>`, and lets the node read the
+/// pod's ConfigMaps and Secrets (`NodeReadGrants`).
 ///
-/// It has no leader, so that a failover never delays a pod's start. Each write compares the pod, or
-/// its absence, so all replicas may run concurrently and on stale caches.
+/// It uses no leader election, so a failover never delays a pod's start. Each write requires the
+/// pod to be unchanged or still absent, so all replicas may run concurrently and on stale caches.
 public struct PodDispatcher: Reconciler {
   public let name = "dispatcher"
   public let electsLeader = false
@@ -108,7 +108,7 @@ public struct PodDispatcher: Reconciler {
     if let pod = view.object(uid: uid), pod.objectKey?.kind == .pod, pod.pod?.node == node {
       // A pod that reached a terminal phase before it was sent to its node must not start now.
       let isFinished = pod.pod?.isTerminal == true && !pod.meta.isBeingDeleted
-      // A node reads its static pods from another source.
+      // Mirror pods are not sent, because a node reads its static pods from manifest files.
       if existing == nil, isFinished || MirrorPodReconciler.staticPodUID(of: pod) != nil {
         return .nothing
       }
@@ -127,7 +127,7 @@ public struct PodDispatcher: Reconciler {
     }
     guard let existing else { return .nothing }
     if existing.json.isEmpty {
-      // Without the pod's name, the store cannot check that the pod is gone.
+      // The value is unreadable and gives no pod name, so only the cache can show the pod is gone.
       guard view.unreadableObjects(.pod).isEmpty else { return .nothing }
       guard view.syncedRevision >= existing.modRevision else {
         return .waiting(for: existing.modRevision)

@@ -8,7 +8,7 @@ import Schemas
 struct BudgetPodCounts {
   private(set) var expected: Int64 = 0
   private(set) var desired: Int64 = 0
-  /// Whether the budget depends on controller scales, but some of its pods have no controller.
+  /// Whether the budget needs its controllers' replica counts, but some pods have no controller.
   private(set) var hasUnmanagedPods = false
 
   struct UnknownScaleError: Error {
@@ -42,7 +42,7 @@ struct BudgetPodCounts {
         hasUnmanagedPods = true
         continue
       }
-      // During a rollout, the ReplicaSets together have more replicas than the Deployment.
+      // Use the Deployment's replica count, because its ReplicaSets exceed it during a rollout.
       if owner.meta.controller?.kind == Kind.deployment.name {
         owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
       }

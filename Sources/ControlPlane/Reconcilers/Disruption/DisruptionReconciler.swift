@@ -13,7 +13,7 @@ public struct DisruptionReconciler: Reconciler {
   public let batchesChanges = true
   public let collections: [KeyCollection]
 
-  /// A pod that is listed as disrupted and is not deleted within this time counts again.
+  /// The time after which a pod in `disruptedPods` that was not deleted counts as healthy again.
   private static let deletionTimeout = Duration.seconds(120)
 
   public init(kinds: [Kind] = Kind.all) {

@@ -7,16 +7,15 @@ public import ReconcilerKit
 /// Allows a deleted pod to stop as soon as no proxy sends new connections to it.
 ///
 ///     dispatcher   sends the deletion to the node, with `drainSeconds`: the node waits
-///     network      records the pod's endpoints as terminating
+///     network      marks the pod's endpoints as terminating under /network/
 ///     drain        writes /network/drains/<uid>, at revision R
-///     each proxy   reads the key after those records, and acknowledges R
+///     each proxy   reads that key after the endpoint changes, and acknowledges R
 ///     drain        removes `drainSeconds` and the key: the node stops the pod
 ///
 /// A node that evicts a pod or shuts down starts this itself: it reports the pod as not ready and
 /// as a `DisruptionTarget`, and waits for `drained`.
 ///
-/// The node enforces the timeout itself, so a failure here only makes the pod wait for the full
-/// time.
+/// The node enforces the timeout itself, so a failure here only delays the pod until that timeout.
 public struct DrainReconciler: Reconciler {
   public let name = "drain"
   public let collections: [KeyCollection] = [
@@ -44,7 +43,7 @@ public struct DrainReconciler: Reconciler {
       let nodes = Set(removed.compactMap(\.node)).sorted()
       return Self.drainKeys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
-      // Drain keys sort before all record keys.
+      // The keys in `/network/drains/` sort before all other keys under `/network/`.
       let drains = view.objects(in: .network).prefix {
         $0.key.bytes.hasPrefix(EndpointDrainKey.prefix)
       }
@@ -84,8 +83,8 @@ public struct DrainReconciler: Reconciler {
     return .singleWrite(.put(drainKey, JSONObject(), from: nil), guards: [.unchanged(desired)])
   }
 
-  /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for
-  /// proxies.
+  /// Returns the desired pod, changed to let the node stop the pod. Returns nil if the node is not
+  /// waiting for proxies.
   private static func desiredPodAfterDrain(_ desired: StoredObject, of pod: StoredObject)
     -> JSONObject?
   {

@@ -12,11 +12,11 @@ struct PodTrafficDrainState {
 
   /// The field of a desired pod that delays stopping it.
   static let delayField = "drainSeconds"
-  /// The field of a desired pod that lets a node stop a pod whose termination the node initiated.
+  /// The field of a desired pod that tells an evicting or shutting-down node that draining is done.
   static let drainedField = "drained"
   /// The node stops the pod after this time, regardless of proxies and reconcilers.
   static let secondsMax: Int64 = 5
-  /// Each drain costs a write by every proxy, so larger clusters wait for a fixed time instead.
+  /// Clusters with more nodes wait for a fixed time, since each proxy's acknowledgement is a write.
   private static let acknowledgingNodesMax = 100
   private static let fixedSeconds: Int64 = 1
 
@@ -33,10 +33,11 @@ struct PodTrafficDrainState {
 
   var awaitsAcknowledgements: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }
 
-  /// Whether the endpoint records of all its Services reflect the termination.
+  /// Whether the endpoints published to the proxies show the pod's termination for all its
+  /// Services.
   ///
-  /// A ready pod must be listed as terminating. If it is not listed at all, the record that adds it
-  /// may not have arrived yet.
+  /// A ready pod must be listed as terminating. If it is not listed at all, the update that adds it
+  /// may not have reached the cache yet.
   var isRecorded: Bool {
     serviceAddresses.allSatisfy { service, address in
       let states = view.endpoints(of: service).filter { $0.address == address }.map(\.state)

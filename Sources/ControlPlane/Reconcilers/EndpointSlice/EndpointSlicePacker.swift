@@ -18,7 +18,7 @@ struct EndpointSlicePacker {
     let labels: StringMap
     /// The value of the managed-by label, which identifies the slices' reconciler.
     let manager: String
-    /// The group of each pod by uid, for a Service with `TrafficWeights`.
+    /// Each pod's value of the label that the Service's `TrafficWeights` refer to, by pod uid.
     var groups: [String: String] = [:]
   }
 
@@ -62,8 +62,8 @@ struct EndpointSlicePacker {
       unplaced += added.map { ($0, ports) }
       if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
     }
-    // Emptied slices are reused. Between a deletion and a creation, a Service that gains a port
-    // would reject connections on all ports.
+    // Reuse emptied slices instead of deleting and creating them. Otherwise a Service that gains a
+    // port would briefly reject connections on all ports.
     for (endpoints, ports) in unplaced {
       let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
@@ -91,8 +91,8 @@ struct EndpointSlicePacker {
     }
   }
 
-  /// Adds the missing endpoints to the existing slices, and returns the groups that need new
-  /// slices.
+  /// Adds the missing endpoints to the existing slices. Returns those that do not fit, as one list
+  /// for each new slice.
   private func addMissingEndpoints(_ updates: inout [SliceUpdate], with desired: [Endpoint])
     -> [[Endpoint]]
   {

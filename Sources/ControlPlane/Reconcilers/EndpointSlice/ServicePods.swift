@@ -41,7 +41,7 @@ struct ServicePods {
     }
   }
 
-  /// Returns the group of each pod by uid, if the Service has traffic weights.
+  /// Returns each pod's value of the label that the Service's `TrafficWeights` refer to, by uid.
   func trafficGroupsByPodUID(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }

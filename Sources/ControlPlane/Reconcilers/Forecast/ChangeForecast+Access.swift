@@ -5,8 +5,8 @@ public import Registry
 
 /// Forecasts for a user, which must not reveal objects that the user may not read.
 extension ChangeForecast {
-  /// A placeholder key for messages that name webhooks or policies. It determines whether the user
-  /// may see those names.
+  /// The key that stands for all webhooks and policies in access checks. Only a user who may read
+  /// it sees the messages that name them.
   static let admissionKey = ObjectKey(.validatingWebhookConfiguration, name: "")
 
   /// Predicts the writes that the user may perform, and reports each other write as a problem.
@@ -17,7 +17,7 @@ extension ChangeForecast {
     var (allowed, forbidden) = ([ProposedWrite](), [PredictedProblem]())
     for write in writes {
       let key = write.key
-      // Check `get` first, because reporting the other verb would reveal whether the object exists.
+      // Check `get` first: a denied `create` or `update` would reveal whether the object exists.
       let verb = ["get", Self.authorizationVerb(of: write, exists: view[key] != nil)].first {
         !allows(AccessAttributes($0, key.kind, in: key.scope, name: $0 == "create" ? "" : key.name))
       }

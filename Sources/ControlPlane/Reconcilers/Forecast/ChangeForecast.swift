@@ -280,7 +280,7 @@ extension ObjectKey {
 }
 
 extension ClusterView {
-  /// Whether a Service has a ready endpoint with a port, if it needs one.
+  /// Whether a Service has a ready endpoint. If the Service has ports, the slice must have one too.
   fileprivate func hasReadyEndpoint(_ key: ObjectKey) -> Bool {
     guard let service = self[key] else { return false }
     let needsPort = !CoreV1.Service(service).spec.ports.isEmpty

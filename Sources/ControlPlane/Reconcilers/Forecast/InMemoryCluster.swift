@@ -20,7 +20,7 @@ struct InMemoryCluster {
   private(set) var revision: Int64
   /// The keys that were written since the caller last cleared this set.
   var writtenKeys: Set<StoreKey> = []
-  /// The rejection of each key whose last plan had one.
+  /// The error for each work item whose last write was rejected.
   private(set) var rejections: [WorkItem: WriteRejection] = [:]
   /// The webhooks and policies that only an API server can evaluate.
   var skippedAdmission: Set<String> = []
@@ -68,7 +68,7 @@ struct InMemoryCluster {
     return context
   }
 
-  /// Removes the webhooks, so that the policies are still evaluated for a write that has both.
+  /// Removes the webhooks, which cannot be called here, so that admission policies still run.
   mutating func removeWebhooks() {
     for kind in ChangeForecast.webhookKinds {
       for configuration in view.objects(kind) {

@@ -10,17 +10,17 @@ import Schemas
 ///   deletion are deleted.
 /// - Orphan (`orphan`): an owner remains until no dependent refers to it.
 ///
-/// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent
-/// compares in the store that the owner's key is empty or holds another object, so a stale cache
-/// deletes nothing. Planning starts only after all collections are listed. Owners of unknown kinds
-/// are never treated as deleted.
+/// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent is
+/// conditional: the store checks that the owner's key is empty or holds another object, so a stale
+/// cache deletes nothing. Planning starts only after all collections are listed. Owners of unknown
+/// kinds are never treated as deleted.
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
   public let collections: [KeyCollection]
 
   /// The maximum number of dependents that one plan of their owner updates.
   static let dependentsPerPlanMax = 500
-  /// The maximum number of deleted owners that one transaction verifies, of its 128 operations.
+  /// The maximum number of deleted owners to check in one transaction, which allows 128 compares.
   static let deletedOwnersMax = 32
 
   static let foregroundFinalizer = "foregroundDeletion"
@@ -118,8 +118,8 @@ public struct GarbageCollector: Reconciler {
     return planFinalizerRemoval(orphanFinalizer, from: owner, in: view)
   }
 
-  /// Removes the foreground finalizer once no dependent blocks the owner. The dependents are
-  /// deleted under their own keys.
+  /// Removes the foreground finalizer once no dependent blocks the owner. Each dependent is deleted
+  /// by its own reconcile.
   private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView)
     -> ReconcilePlan
   {

@@ -12,10 +12,10 @@ struct GatewayListener {
   private(set) var endpoint: IngressListener?
   private(set) var kinds: [Kind] = []
   private(set) var certificate: IngressRecord.Certificate?
-  /// The hosts for which no other listener of the Gateway on this port is more specific.
+  /// The hosts that this listener serves: those without a more specific listener on the same port.
   private(set) var scope = HostPatternSet()
-  /// The problem for the Accepted condition. The next two properties are those for Conflicted and
-  /// ResolvedRefs.
+  /// Why the Accepted condition is false. Likewise, `conflict` sets the Conflicted condition and
+  /// `unresolved` the ResolvedRefs condition.
   var rejection: GatewayProblem?
   private(set) var conflict: GatewayProblem?
   private(set) var unresolved: GatewayProblem?

@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The node records and the status of a Gateway.
+/// Computes a Gateway's status, and the `IngressRecord`s that configure the nodes to serve it.
 struct GatewayPlan {
   let steps: [WriteStep]
   private let gateway: Gateway

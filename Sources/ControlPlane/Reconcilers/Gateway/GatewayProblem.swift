@@ -41,7 +41,7 @@ extension Condition {
 }
 
 extension [Condition] {
-  /// Returns the conditions as JSON, with the transition times of the unchanged `previous` ones.
+  /// Returns the conditions as JSON. Unchanged ones keep their transition time from `previous`.
   func statusJSON(replacing previous: JSONValue?, of object: StoredObject, at now: WallTime)
     -> JSONValue
   {

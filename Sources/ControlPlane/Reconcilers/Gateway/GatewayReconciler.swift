@@ -3,8 +3,8 @@ import JSON
 public import Objects
 public import ReconcilerKit
 
-/// Implements Gateway API with the same node records as Ingresses. A Gateway's record has its ports
-/// and certificates, and each route has its own record.
+/// Implements Gateway API by sending `IngressRecord`s to the nodes, as for Ingresses. A Gateway's
+/// record has its ports and certificates, and each route has its own record.
 public struct GatewayReconciler: Reconciler {
   public let name = "gateway"
   public let collections: [KeyCollection] = [

@@ -4,7 +4,7 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The node records and the status of an HTTPRoute or a GRPCRoute.
+/// Computes the status of an HTTPRoute or GRPCRoute, and the `IngressRecord`s for its nodes.
 struct GatewayRoutePlan {
   private(set) var records: [String: IngressRecord] = [:]
   /// The entries of `status.parents`, including those of other controllers.
@@ -104,12 +104,12 @@ struct GatewayRoutePlan {
     }
   }
 
-  /// Adds the routes to the records, and returns the problems that the nodes report for them.
+  /// Adds the rules for one `parentRefs` entry to `records`. Returns the problems nodes report.
   private mutating func attachRoutes(to gateway: Gateway, through parent: JSONValue)
     throws(GatewayProblem) -> [GatewayProblem]
   {
-    // A route may also use the hosts that are reserved for the namespace of a Gateway that allows
-    // it.
+    // Hostnames can be reserved for a namespace. A route may use those of its own namespace and
+    // those of its Gateway's namespace.
     let namespaces = [key.namespace, gateway.object.meta.namespace]
     var record = IngressRecord(createRevision: route.createRevision, routes: [])
     for listener in try gateway.attachedListeners(for: route, parent: parent, in: view)

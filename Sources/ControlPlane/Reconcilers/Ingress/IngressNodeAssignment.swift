@@ -4,7 +4,7 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Determines which nodes should serve an Ingress, which of them do, and any faults.
+/// Determines which nodes should serve an Ingress, which of them do, and the problems to report.
 struct IngressNodeAssignment {
   /// Nil for an Ingress that Keelson does not serve.
   private(set) var record: IngressRecord?
@@ -34,8 +34,8 @@ struct IngressNodeAssignment {
     if parsed.rejectionReason == nil { addresses = nodes.addresses }
   }
 
-  /// Reports a missing class, unless there is a sign of another controller, which may serve
-  /// Ingresses without a class.
+  /// Reports that the Ingress has no existing IngressClass, unless a status address or a
+  /// third-party IngressClass suggests that another controller serves it.
   private mutating func reportMissingClass(of ingress: StoredObject, in view: ClusterView) {
     let classes = view.objects(IngressClasses.kind)
     let isServedElsewhere = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty

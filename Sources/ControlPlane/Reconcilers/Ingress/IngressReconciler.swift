@@ -91,7 +91,7 @@ public struct IngressReconciler: Reconciler {
     }
   }
 
-  /// Removes the records of a deleted node, and the report of a node without records.
+  /// Removes a deleted node's `IngressRecord`s, and the ingress report of a node that has none.
   private static func cleanUpNode(_ node: String, in view: ClusterView) -> ReconcilePlan {
     let records = NodeIngressRecords.storedRecords(for: node, in: view).map(\.record)
     guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }

@@ -6,8 +6,8 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// The nodes that an IngressClass or a GatewayClass selects for a record, and their reported
-/// status.
+/// The nodes that an IngressClass or a GatewayClass selects to serve an `IngressRecord`, and the
+/// status that they report.
 struct IngressServingNodes {
   private(set) var records: [String: IngressRecord] = [:]
   /// The addresses of the nodes that serve the record, possibly in an earlier version.
@@ -85,7 +85,7 @@ struct IngressServingNodes {
       addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
       return view.objects(.node).filter(hasRecord)
     }
-    // A node keeps its record while its proxy restarts.
+    // Keep a node that already has the `IngressRecord`, because its proxy may only be restarting.
     let nodes = view.objects(.node).filter {
       selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
     }

@@ -6,8 +6,8 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Builds the record of an Ingress from the Ingress, its Services and its Secrets. An invalid part
-/// becomes a fault, and the other parts keep working.
+/// Builds an `IngressRecord` from an Ingress, its Services and its Secrets. An invalid part is
+/// reported as an `IngressProblem`, and the other parts keep working.
 struct IngressTranslation {
   private(set) var record: IngressRecord
   private(set) var faults: [IngressProblem] = []
@@ -19,7 +19,7 @@ struct IngressTranslation {
   private var resolver: BackendResolver
   /// Many certificates can use the same large Secret, so each is parsed once.
   private var secrets: [String: IngressSecret] = [:]
-  /// A lower bound on the size of the record.
+  /// A lower bound on the encoded size of `record`.
   private var bytes = 0
 
   private static let redirect = "keelson.dev/https-redirect"
@@ -95,7 +95,7 @@ struct IngressTranslation {
   private mutating func addRoute(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
     let path = entry.path.isEmpty ? "/" : entry.path
     guard path.utf8.count <= Self.pathBytesMax else {
-      // Nodes treat such a pattern as invalid, and block the paths that share its prefix.
+      // Nodes treat an overlong pattern as invalid, and block the paths that share its prefix.
       bytes += path.utf8.count
       record.routes.append(IngressRoute(host: host, .pattern(path), to: nil))
       return addFault(

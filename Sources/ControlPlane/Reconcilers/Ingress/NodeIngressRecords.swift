@@ -4,8 +4,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The keys `/nodes/<node>/desired/ingress/<name>`. The name is `<namespace>.<name>` for an
-/// Ingress, and `<plural>_<namespace>.<name>` for an object of Gateway API.
+/// Manages the `IngressRecord`s at `/nodes/<node>/desired/ingress/<name>`. The name is
+/// `<namespace>.<name>` for an Ingress, and `<plural>_<namespace>.<name>` for a Gateway or route.
 enum NodeIngressRecords {
   /// The size limit of a record: one third of a store transaction's limit.
   static let bytesMax = 512 << 10

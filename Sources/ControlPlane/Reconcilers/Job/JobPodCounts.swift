@@ -24,7 +24,7 @@ struct JobPodCounts {
     var total: Int64 { counted + Int64(listed.count) }
   }
 
-  /// Parses a status, and counts the listed pods whose uids are no longer in `tracked`.
+  /// Parses a status. Uncounted pods that are not in `tracked` (have no finalizer) become counted.
   init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
     func makeCounter(_ count: Int64, _ uids: [String]) -> FinishedPodCounter {
       let listed = uids.filter(tracked.contains)
@@ -57,8 +57,8 @@ struct JobPodCounts {
     failedIndexes = failedIndexes.adding(last.compactMap(\.index).filter { !isIndexFinished($0) })
   }
 
-  /// Writes the counts. Pods beyond one burst are omitted: they keep their finalizer, and are
-  /// listed later.
+  /// Writes the counts. At most `PodControl.burst` uids are listed as uncounted; the other pods
+  /// keep their finalizer and are listed later.
   func write(into status: inout BatchV1.JobStatus) {
     status.succeeded = min(succeeded.counted, Int64(Int32.max))
     status.failed = min(failed.counted, Int64(Int32.max))

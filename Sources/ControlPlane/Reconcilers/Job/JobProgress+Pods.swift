@@ -4,7 +4,7 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Decides which pods to create and delete. Every step requires the Job to be unchanged.
+/// Decides which pods to create and delete. Every write requires the Job to be unchanged.
 extension JobProgress {
   private var desiredActiveCount: Int {
     guard verdict == nil, !spec.isSuspended else { return 0 }

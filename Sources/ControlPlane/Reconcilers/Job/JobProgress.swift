@@ -12,7 +12,7 @@ struct JobProgress {
   let conditions: [Condition]
   /// All pods that may still be running or still have their finalizer.
   let pods: [JobPod]
-  /// The pods that have their finalizer and that the stored status does not list.
+  /// The pods that have the tracking finalizer and are not in `status.uncountedTerminatedPods`.
   let unlisted: [JobPod]
   private(set) var counts: JobPodCounts
   private(set) var verdict: FinalResult?

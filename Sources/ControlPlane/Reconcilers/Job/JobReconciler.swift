@@ -6,9 +6,9 @@ import Registry
 /// Runs the pods of a Job until enough have succeeded or too many have failed
 /// (kube-controller-manager's job controller).
 ///
-/// A plan writes either pods or the Job's status, because each pod's Txn compares the Job. The two
-/// alternate: the status lists the finished pods, then those lose their finalizers and are
-/// replaced. A work key is a Job, or a pod that no Job will count.
+/// A reconcile writes either pods or the Job's status, as pod writes require an unchanged Job. The
+/// two alternate: the status lists the finished pods, then those lose their finalizers and are
+/// replaced. The work queue holds Jobs, and pods that no Job will count.
 public struct JobReconciler: WorkloadController {
   public let name = "job"
   public let kind = Kind.job

@@ -43,8 +43,8 @@ enum JobTrackingFinalizer {
     return Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
-  /// Removes the finalizer from an orphan. The step compares the Job's key, because the cache may
-  /// not have the Job yet.
+  /// Removes the finalizer from an orphan. The write requires the Job's key to be unchanged in the
+  /// store, because the cache may not have the Job yet.
   static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> WriteStep {
     var guards: [StepPrecondition] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {

@@ -3,8 +3,8 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// Maintains the record of one load balancer address: it selects the nodes that announce the
-/// address, and deletes the record when the Service no longer has the address.
+/// Maintains one `LoadBalancerAddressRecord`: selects the nodes that announce its address, and
+/// deletes the record when the Service no longer has the address.
 enum AddressAnnouncerPlanner {
   static func planAddressRecord(_ name: String, in view: ClusterView) -> ReconcilePlan {
     guard let stored = view[.balancer(name)] else { return .nothing }

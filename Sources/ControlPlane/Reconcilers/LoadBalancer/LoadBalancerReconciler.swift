@@ -128,8 +128,8 @@ public struct LoadBalancerReconciler: Reconciler {
     return after.held.filter { before.held[$0] != $1 }.keys.sorted().map { .balancer("\($0)") }
   }
 
-  /// Returns the Services that a record affects. A released address affects every Service that may
-  /// be waiting for one.
+  /// Returns the Services that a change of a `LoadBalancerAddressRecord` affects. Its deletion
+  /// frees an address, and so affects every Service that may be waiting for one.
   private static func serviceKeys(
     affectedBy record: StoredObject, isDeleted: Bool, _ view: ClusterView
   ) -> [StoreKey] {

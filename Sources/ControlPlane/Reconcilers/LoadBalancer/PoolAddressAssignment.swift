@@ -6,8 +6,8 @@ import ReconcilerKit
 
 /// Assigns a Service one address from the pool for each of its IP families.
 ///
-/// An address is allocated by creating its record, in the transaction that writes it to the
-/// Service's status. Two Services therefore never share an address, and a crash never leaks one.
+/// An address is allocated by creating its `LoadBalancerAddressRecord` in the transaction that sets
+/// the Service's status. So two Services never share an address, and a crash never leaks one.
 struct PoolAddressAssignment {
   let service: LoadBalancerService
   let pool: AddressPool
@@ -61,7 +61,8 @@ struct PoolAddressAssignment {
         "AddressUnavailable", "its loadBalancerIP \(requestedAddress) \(unavailableReason)")
     }
     if let current = currentAddress(family) { return current }
-    // The address may have been assigned by another controller, or its record was removed manually.
+    // Keep an unallocated address in the status: another controller may have assigned it, or its
+    // allocation was removed manually.
     if let existing = service.addresses.first(of: family), unavailableReason(to: existing) == nil {
       return existing
     }
@@ -91,7 +92,7 @@ struct PoolAddressAssignment {
 
   private func unavailableReason(to address: IPAddress) -> String? {
     guard pool.contains(address) else { return "is not in the load balancer pool" }
-    // Even a record for this Service is not reused, because it is about to be removed.
+    // An address that is still allocated to this Service counts too, as it is about to be freed.
     if let record = view.balancerRecord(at: address) {
       return "is in use by the Service \(record.service)"
     }
@@ -99,9 +100,8 @@ struct PoolAddressAssignment {
     return node.map { "is the address of node/\($0.meta.name)" }
   }
 
-  /// Creates the record for an address, with a recent store revision as its `term`. Each increment
-  /// of a term needs a write, so this is higher than the term of any earlier record that a node may
-  /// still use.
+  /// Creates the record for an address. Nodes detect outdated records by `term`, so it starts at a
+  /// recent store revision. That exceeds any earlier term, because each increment needs a write.
   private func newRecord(_ address: IPAddress) -> LoadBalancerAddressRecord {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)

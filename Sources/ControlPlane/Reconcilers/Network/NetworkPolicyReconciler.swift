@@ -59,8 +59,8 @@ public struct NetworkPolicyReconciler: Reconciler {
         Self.recordUpdateSteps(for: stale, in: view)
           + Self.recordUpdateSteps(for: records.filter { !$0.isPolicy }, in: view))
     }
-    // Pods and namespaces may lack a record even if a policy is published, if they were created
-    // while the only policy was deleted and recreated.
+    // Pods and namespaces can be unpublished even if a policy is published. This happens if they
+    // were created while the only policy was deleted and recreated.
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.policyKey)
     let missing = Self.recordUpdateSteps(for: peers.filter { view[.policy($0)] == nil }, in: view)
     // Publish the first policy last. A node that received it before the records of pods and
@@ -161,7 +161,7 @@ public struct NetworkPolicyReconciler: Reconciler {
       + "or the node agent is an older version"
   }
 
-  /// The warning is stored in the record, so that its Event is recorded only once.
+  /// Returns an Event if the warning differs from the one stored with the published policy.
   private static func enforcementWarningEvent(_ intent: WriteIntent, in view: ClusterView)
     -> PlannedEvent?
   {

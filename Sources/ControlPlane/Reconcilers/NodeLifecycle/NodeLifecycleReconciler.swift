@@ -108,8 +108,7 @@ public struct NodeLifecycleReconciler: Reconciler {
   /// (kube-controller-manager --unhealthy-zone-threshold).
   private static let unhealthyThresholdPercent = 55
 
-  /// Returns how far the number of unresponsive nodes exceeds `unhealthyThresholdPercent`, in
-  /// hundredths of a node.
+  /// Returns 100 times the number of unresponsive nodes above `unhealthyThresholdPercent`.
   private static func excessOverUnhealthyThreshold(_ view: ClusterView) -> Int {
     view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }

@@ -39,7 +39,8 @@ struct NodeObjectUpdate {
 
   private var reported: CoreV1.NodeStatus { report.map { CoreV1.Node($0).status } ?? .empty }
 
-  /// Merges objects by field and lists by `type`, whatever fields the agent's version reports.
+  /// Merges the agent's report into the status: objects by field, and lists by each entry's `type`.
+  /// This also works for fields that only other agent versions know.
   private func mergeReport(into status: inout JSONObject) {
     for member in reported.json.members where member.name != "conditions" {
       switch member.value {

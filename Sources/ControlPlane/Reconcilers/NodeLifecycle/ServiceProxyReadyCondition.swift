@@ -59,8 +59,7 @@ struct ServiceProxyReadyCondition {
       + "(repair \(report.repairs) since the proxy started)."
   }
 
-  /// Returns an Event for a drift or fault message that was not in the condition's previous
-  /// message.
+  /// Returns an Event if the proxy reports a new error or a new repair of its kernel rules.
   private func changeEvent(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
     where !previousMessage.contains(text) {

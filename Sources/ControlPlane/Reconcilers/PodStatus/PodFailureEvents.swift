@@ -16,8 +16,8 @@ struct PodFailureEvents {
   private static let normalReasons: Set<String> = [
     "", "ContainerCreating", "PodInitializing", "Stopped",
   ]
-  /// The waiting reasons whose Events the node records and counts itself. Each image pull attempt
-  /// passes through both.
+  /// The waiting reasons for which the node records Events itself. A failing image pull alternates
+  /// between the two.
   private static let reportedByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
 
   /// The maximum number of containers in each container list of a pod that get Events.
@@ -35,7 +35,7 @@ struct PodFailureEvents {
     return (status, first)
   }
 
-  /// Stores the first event in `first`, and reverts the containers that need another one.
+  /// Stores the first Event in `first`. Other containers that need one keep their earlier status.
   private func deferExtraEvents(
     _ containers: inout [CoreV1.ContainerStatus], _ earlier: [CoreV1.ContainerStatus],
     first: inout PlannedEvent?

@@ -82,7 +82,7 @@ struct PodStatusMerge {
     return conditions
   }
 
-  /// Returns the time that the node reported, unless the condition has changed since then.
+  /// Returns a condition's `lastTransitionTime`. A change uses the reported time if that is newer.
   private func transitionTime(from existing: Condition?, to status: String, reported: WallTime?)
     -> WallTime
   {

@@ -47,9 +47,9 @@ public struct QuotaReconciler: Reconciler {
     view.objects(.resourceQuota, in: key.namespace).map { .key($0.key) }
   }
 
-  /// Returns the keys for a change of a quota, including other quotas that count quotas. Every
-  /// change causes a recount: a previous leader may have missed a deletion, and if the quota's
-  /// watch lags, a deletion may have been compared with the usage before a charge.
+  /// Returns the changed quota, plus the quotas that count ResourceQuotas. Every change causes a
+  /// recount, because a deletion may have been missed: by a previous leader, or because it was
+  /// checked against a cached quota that did not include the object's usage yet.
   private static func affectedQuotaKeys(
     ofQuota key: ObjectKey, _ old: StoredObject?, _ new: StoredObject?,
     _ quotas: ArraySlice<StoredObject>

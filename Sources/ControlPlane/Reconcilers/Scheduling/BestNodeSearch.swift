@@ -4,12 +4,12 @@ import Objects
 /// Finds the best node for a pod without evaluating all nodes each time.
 struct BestNodeSearch {
   private var rankings: [RankingCacheKey: NodeRanking] = [:]
-  /// The number of nodes examined for each template that has no ranking yet.
+  /// For each `RankingCacheKey` without a `NodeRanking`, the number of nodes examined so far.
   private var examinedCounts: [RankingCacheKey: Int] = [:]
-  /// Each sample starts where the last one ended, so that all nodes are considered evenly.
+  /// Where the next search starts: after the last one, so that all nodes are considered evenly.
   private var nextNodeIndex = 0
 
-  /// The part of a pod's signature that a ranking depends on.
+  /// The part of a `PodSchedulingSignature` that a `NodeRanking` depends on.
   private struct RankingCacheKey: Hashable {
     let requirements: PodRequirements
     let siblings: DefaultSpreadGroup?
@@ -64,8 +64,8 @@ struct BestNodeSearch {
     return CandidateNodes(indexes: indexes, count: indexes.count)
   }
 
-  /// Counts the nodes that were examined for a template. Building a ranking examines every node, so
-  /// one is built only once sampling has examined that many.
+  /// Counts the nodes examined for equivalent pods. Building a `NodeRanking` examines every node,
+  /// so one is built only after searches without it have examined that many.
   private mutating func recordExaminedNodes(
     examined: Int, for template: RankingCacheKey, nodeCount: Int
   ) {

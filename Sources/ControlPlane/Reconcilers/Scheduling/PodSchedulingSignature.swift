@@ -10,7 +10,7 @@ struct PodSchedulingSignature: Hashable {
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
   let mayPreempt: Bool
-  /// The name of its profile.
+  /// The pod's `spec.schedulerName`, which selects the scheduler profile.
   let scheduler: String
   let images: [String]
 

@@ -3,10 +3,10 @@ public import ReconcilerKit
 
 /// Assigns each pending pod to a node.
 ///
-/// One plan schedules many pods, each bound in its own Txn. Earlier placements in the plan count
-/// for later ones, and the next plan starts only after the informers have seen the binds. A bind
-/// compares the pod and the Node. Heartbeats use a separate key, so a Node changes rarely, and
-/// unlike in Kubernetes no pod is bound to a node that was cordoned, tainted or deleted in the
+/// One reconcile schedules many pods, each bound in its own Txn. Earlier placements count for later
+/// ones, and the next reconcile waits until the informers have seen the binds. A bind requires the
+/// pod and the Node to be unchanged; Nodes rarely change, as heartbeats use a separate key. So
+/// unlike in Kubernetes, no pod is bound to a node that was cordoned, tainted or deleted in the
 /// meantime.
 ///
 /// A pod with WaitForFirstConsumer claims is scheduled twice. First its claims get volumes, or the
@@ -33,8 +33,8 @@ public struct Scheduler: Reconciler {
     collections = ([.pod, .node, .namespace] + optional).map(KeyCollection.objects)
   }
 
-  /// Requests a plan after any change that could make a pod schedulable. The index tracks which
-  /// pods.
+  /// Requests a scheduling round after any change that could make a pod schedulable.
+  /// `SchedulerState` tracks which pods are affected.
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {

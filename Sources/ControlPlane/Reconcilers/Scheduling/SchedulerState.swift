@@ -2,8 +2,8 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The scheduler's state between plans. With it, the cost of a plan grows with the pods that it
-/// schedules, not with the cluster size.
+/// The scheduler's state between scheduling rounds. With it, the cost of a round grows with the
+/// number of pods that it schedules, not with the cluster size.
 struct SchedulerState: ClusterViewIndex {
   private let scheduler: Scheduler
   private(set) var snapshot: SchedulerSnapshot
@@ -19,7 +19,7 @@ struct SchedulerState: ClusterViewIndex {
 
   /// The limit of placements per plan, so that new pods do not wait for a long backlog.
   private static let placementsMax = 1000
-  /// Collecting the verdicts of this many nodes costs as much as one placement.
+  /// Collecting the filter failures of this many nodes costs as much as scheduling one pod.
   private static let verdictsPerPlacement = 100
 
   init(for scheduler: Scheduler, of view: ClusterView) {

@@ -2,8 +2,8 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// The placements of one plan. Each reserves capacity in the snapshot, so that it counts for the
-/// next.
+/// Schedules a batch of pods. Each placement reserves capacity in the snapshot, so that later pods
+/// in the batch take it into account.
 struct SchedulingRound {
   var snapshot = SchedulerSnapshot()
   var search = BestNodeSearch()
@@ -19,8 +19,7 @@ struct SchedulingRound {
   private var devices: DeviceAllocationTracker
   var budgets: DisruptionBudgetTracker
   private var victims: Set<StoreKey> = []
-  /// The topology counts of the last signature. Equivalent pods are usually consecutive, and reuse
-  /// them.
+  /// The topology counts for the last scheduled pod, cached because the next is usually equivalent.
   private var last: (applicant: PodSchedulingSignature, around: TopologyCounts)?
 
   /// A pod that is not bound yet, but has capacity reserved on a node.

@@ -6,7 +6,7 @@ import ReconcilerKit
 /// Reports why a pod is unschedulable: in its PodScheduled condition, with an Event for each change
 /// of reason, and in an annotation with each node's reason.
 ///
-/// The verdicts change whenever any node does, so they are written at most once per `interval`, to
+/// The annotation changes whenever any node does, so it is written at most once per `interval`, to
 /// limit the load from many pending pods.
 struct UnschedulableStatusUpdate {
   let pod: StoredObject
@@ -60,13 +60,12 @@ struct UnschedulableStatusUpdate {
 
   private var storedAnnotation: String { pod.meta.annotations[Scheduler.verdictsAnnotation] ?? "" }
 
-  /// The verdicts, prefixed with the current time.
+  /// The annotation's value: a JSON object with the current time and each node's reason.
   private var newAnnotation: String {
     "{\"time\":\"\(now.rfc3339)\",\(verdict.json.dropFirst())"
   }
 
-  /// Whether the stored annotation has the current verdicts. Compares the text, except for the
-  /// time.
+  /// Whether the stored annotation has the current reasons. Its timestamp is ignored.
   private var hasVerdicts: Bool {
     let known = storedAnnotation.utf8
     let expected = verdict.json.utf8.dropFirst()

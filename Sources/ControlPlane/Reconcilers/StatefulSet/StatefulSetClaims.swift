@@ -101,7 +101,7 @@ struct StatefulSetClaims {
     view[statefulSet.keyInSameNamespace(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 
-  /// Returns whether an owner is the set or the ordinal's pod, or an earlier one of the same name.
+  /// Returns whether an owner has the kind and name of the set or the pod, regardless of its uid.
   private func isSetOrPodOwner(_ owner: OwnerReference, _ identity: StatefulPodIdentity) -> Bool {
     (owner.kind, owner.name) == (Kind.pod.name, identity.podName)
       || (owner.kind, owner.name) == (Kind.statefulSet.name, statefulSet.meta.name)

@@ -24,7 +24,6 @@ struct NodeVolumeOperation {
     .put(desiredKey, desired.json, from: entry)
   }
 
-  /// The writes that remove the entry and the report. The node may never return to remove its
-  /// report.
+  /// The writes that remove the desired state and the node's report, as the node may never return.
   var removalIntents: [WriteIntent] { [entry, report].compactMap { $0.map(WriteIntent.remove) } }
 }

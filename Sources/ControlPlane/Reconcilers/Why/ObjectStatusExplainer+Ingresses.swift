@@ -6,7 +6,7 @@ public import Objects
 public import ReconcilerKit
 
 extension ObjectStatusExplainer {
-  /// Returns the prefixes of the node keys that `view` needs to explain an Ingress.
+  /// Returns the key prefixes under `/nodes/` that must be read to explain an Ingress.
   public static func nodeKeyPrefixes(for object: StoredObject, in view: ClusterView) -> [Bytes] {
     guard let key = object.objectKey, key.kind == .ingress else { return [] }
     return view.objects(.node).flatMap { node in

@@ -147,7 +147,7 @@ extension ObjectStatusExplainer {
     return Preemption.Failure.budget.rawValue + (names.isEmpty ? "" : " (\(names))")
   }
 
-  /// Returns the first node's problem, if every node has one.
+  /// Explains the first node's problem if all nodes are unhealthy; otherwise returns nil.
   private func explainAllNodesFailing(_ trial: SchedulingDryRun) -> Explanation? {
     let problems = trial.nodes.map { explainProblem(ofNode: $0.name) }
     return problems.contains(nil) ? nil : problems.first ?? nil

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 extension ObjectStatusExplainer {
-  /// Explains whether a NetworkPolicy has any effect. `view` must contain its record for nodes.
+  /// Explains whether a NetworkPolicy has any effect. `view` must contain `/network/policy/`.
   func explain(policy object: StoredObject) -> Explanation {
     let (namespace, name) = (object.meta.namespace, object.meta.name)
     guard let record = view[.policy(.policy(namespace: namespace, name: name))] else {

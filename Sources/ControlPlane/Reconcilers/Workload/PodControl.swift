@@ -2,10 +2,10 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Builds the steps by which a workload creates and deletes pods, with Kubernetes' Events.
+/// Builds the writes by which a workload creates and deletes pods, with Kubernetes' Events.
 ///
-/// Each step compares the owner, so that no pod is created or deleted for an outdated spec. The
-/// owner's status is therefore written after these steps, never concurrently.
+/// Each write requires the owner to be unchanged, so no pod is created or deleted for an outdated
+/// spec. The owner's status is therefore written after them, never concurrently.
 struct PodControl {
   /// The maximum number of pods that one plan creates or deletes. The next plan continues.
   static let burst = 500
@@ -39,9 +39,9 @@ struct PodControl {
     makeStepWithEvent(.delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
-  /// Replaces the steps that would create an object that the owner's selector does not match with
-  /// one warning. That happens if the selector uses a label that the controller sets itself. Such
-  /// an object would be released and recreated forever.
+  /// Drops the creations of objects that the owner's selector would not match, and adds one warning
+  /// instead. That happens if the selector uses a label that the controller sets itself. Such an
+  /// object would be released and recreated forever.
   func droppingUnselectedCreations(
     _ steps: [WriteStep], by selector: LabelSelector, in view: ClusterView
   ) -> [WriteStep] {

@@ -127,8 +127,7 @@ extension AdmissionChain {
     return calls
   }
 
-  /// Returns a policy's params object as a client would read them, in the version that the policy
-  /// specifies.
+  /// Returns a policy's params object as a client would read it, in the version of `paramKind`.
   private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(WriteRejection)
     -> JSONObject?
   {

@@ -9,7 +9,7 @@ extension AdmissionChain {
   /// Applies the mutating policies and then the webhooks, and returns the resulting object.
   ///
   /// `notes` receives the webhooks' warnings and audit annotations. `applyDefaults` runs after each
-  /// patch, and sets the defaults of the added fields. `readmit` runs between the rounds if the
+  /// patch, and sets the defaults of the added fields. `readmit` runs before reinvocations if the
   /// object has changed, so that an injected container gets its token and its limits.
   /// - Returns: the request's object, which is nil for a delete.
   /// - Throws: a webhook's denial, or the call that must be made first.

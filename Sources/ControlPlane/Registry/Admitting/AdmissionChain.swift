@@ -9,9 +9,10 @@ import Schemas
 ///     mutate:   policies, webhooks --> built-in admission again --> reinvocations
 ///     validate: policies --> validating webhooks, concurrently
 ///
-/// The chain never blocks. If a response is missing, it throws `Rejection.awaitsWebhooks`. The API
-/// server then makes the calls and reruns the whole write against its current cache. That run finds
-/// the responses in its context, unless the requests have changed.
+/// The chain never blocks. If it needs a webhook response, it throws
+/// `WriteRejection.awaitsWebhooks`. The API server then makes the calls and reruns the whole write
+/// against its current cache. That run finds the responses in its context, unless the requests have
+/// changed.
 public struct AdmissionChain {
   var request: AdmissionRequest
   let view: ClusterView

@@ -5,9 +5,9 @@ public import ReconcilerKit
 
 extension DelegatedAdmissionRequest {
   public enum AdmissionOutcome: Hashable, Sendable {
-    /// The writer passes this transaction as `Step.admittedTransaction`.
+    /// The writer passes this transaction as `WriteStep.admittedTransaction`.
     case admitted(ObjectTransaction)
-    /// An object that the `Step` replaces has changed, so the writer must plan again.
+    /// An object that the `WriteStep` replaces has changed, so the writer must reconcile again.
     case outdated
     case rejected(WriteRejection)
 

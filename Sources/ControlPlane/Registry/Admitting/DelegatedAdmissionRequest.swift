@@ -4,12 +4,12 @@ import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// A `Step` (a group of writes) that a component cannot convert to a Txn itself, because it needs a
-/// webhook or policy that only an API server can evaluate.
+/// A request to an API server to run admission for a `WriteStep` (a group of writes). A component
+/// sends it if the writes need a webhook or policy that only an API server can evaluate.
 ///
 ///     writer --intents--> API server --> webhooks and policies
 ///     writer <--compares and writes--'
-///        `--> one Txn: those, plus the writer's fence, guards and event
+///        `--> one Txn: those, plus the writer's leadership check, preconditions and Event
 ///
 /// The API server writes nothing. The write thus stays within the writer's own store permissions,
 /// and a lost response has no side effects.
@@ -72,7 +72,7 @@ extension DelegatedAdmissionRequest {
     /// The writes, or nil if an object that they replace has changed since they were planned.
     public let intents: [WriteIntent]?
 
-    /// Throws `Rejection.badRequest` for a body that no writer of this version sends.
+    /// Throws `WriteRejection.badRequest` for a body that this release would not send.
     public init(_ body: Bytes, in view: ClusterView) throws(WriteRejection) {
       let json: JSONValue
       do { json = try JSONValue(parsing: body) } catch {

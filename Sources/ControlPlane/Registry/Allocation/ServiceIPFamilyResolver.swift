@@ -59,7 +59,7 @@ struct ServiceIPFamilyResolver {
     return []
   }
 
-  /// Truncates unchanged lists, so that a user only needs to set the policy.
+  /// Truncates unchanged `clusterIPs` and `ipFamilies`, so a user only needs to set SingleStack.
   private mutating func dropSecondFamily() {
     for field in ["clusterIPs", "ipFamilies"] where spec.json[field] == before.json[field] {
       if let first = spec.json[field]?[0] { spec.json[field] = [first] }

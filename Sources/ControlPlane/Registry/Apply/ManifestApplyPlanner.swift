@@ -86,8 +86,7 @@ public struct ManifestApplyPlanner: Sendable {
     return prefixes
   }
 
-  /// Returns the collections that are needed only for kinds that users create and reconcilers do
-  /// not.
+  /// Returns the additional collections that admission reads for Services and Ingresses.
   private static func kindSpecificCollections(_ manifests: [Manifest]) -> [KeyCollection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [KeyCollection] = []

@@ -7,8 +7,7 @@ public import Schemas
 /// an invalid one, so that all problems are reported together.
 public struct ManifestReader: Sendable {
   public let namespace: String
-  /// Whether the user specified the namespace. An object with another one is then rejected, as in
-  /// kubectl.
+  /// Whether the user specified a namespace. As in kubectl, objects in others are then rejected.
   public let isNamespaceGiven: Bool
   private let types: APIResourceRegistry
   public var yamlOptions = YAMLOptions()

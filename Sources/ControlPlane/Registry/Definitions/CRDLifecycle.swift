@@ -31,8 +31,8 @@ public enum CRDLifecycle {
     return resource.map { planEstablishment($0.definition, in: view, at: now) } ?? .nothing
   }
 
-  /// Returns the transaction of the CRD's next planned `Step`, unless that deletes objects or the
-  /// registry rejects it.
+  /// Returns the transaction for the CRD's next status update. Returns nil if the next write
+  /// deletes objects, or if the registry rejects it.
   public static func statusTransaction(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
   ) -> ObjectTransaction? {

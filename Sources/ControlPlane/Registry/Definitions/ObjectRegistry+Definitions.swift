@@ -4,8 +4,9 @@ import ReconcilerKit
 import Schemas
 
 extension ObjectRegistry {
-  /// Returns the intent with a kind that carries its CRD, and makes the Txn compare that CRD. No
-  /// object is thus written with a replaced schema, or created once its CRD is being deleted.
+  /// Attaches the CRD to a custom object's write, and makes the Txn require the CRD to be
+  /// unchanged. So no object is written with an outdated schema, or created while its CRD is being
+  /// deleted.
   static func resolvingCRD(
     _ intent: WriteIntent, in view: ClusterView, into transaction: inout ObjectTransaction
   ) throws(WriteRejection) -> WriteIntent {

@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// File operations that throw a `HostOperationError` whose message names the operation and the path.
+/// File operations that throw a `HostOperationError` that names the operation and the path.
 enum HostFiles {
   static func read(_ path: String) throws(HostOperationError) -> Bytes {
     try mapErrnoToHostFailure(to: "read \(path)") { () throws(Errno) in try Files.read(path) }

@@ -158,7 +158,7 @@ public final class NodeAgent {
     try startNetworkPolicyEnforcement(for: pods)
     try monitorCNI()
     logger.info("node agent started", ["node": configuration.node, "pods": pods.count])
-    // Report first, so that the node's capacity is known before any pod is admitted.
+    // Report the node status first, so that its capacity is known before any pod is admitted.
     reportNodeStatus()
     pressureMonitor.start()
     var recoveredState = AgentCore.RecoveredState(lease: savedLease(), pods: pods)

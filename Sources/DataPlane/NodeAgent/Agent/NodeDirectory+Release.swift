@@ -3,7 +3,7 @@ public import NodeAgentCore
 
 extension NodeDirectory {
   public struct HostCleanupResult {
-    /// Failures that may have left a process or mount that only the node's directory lists.
+    /// Failures that may have left a process or mount. Finding it again needs the node's directory.
     public var failures: [HostOperationError] = []
     /// Failures to detach a pod's network. The pod's links were still removed with its namespace.
     public var networkFailures: [HostOperationError] = []

@@ -1,8 +1,7 @@
 import Base
 import Linux
 
-/// The agent's connection to a running `SupervisorForkServer`. The template process exits when
-/// this object is released.
+/// The agent's connection to a `SupervisorForkServer`, which exits when this object is released.
 final class SupervisorForkServerClient {
   let process: Process
   private let requests: FileDescriptor
@@ -26,7 +25,7 @@ final class SupervisorForkServerClient {
     responses = output.takeReader()
   }
 
-  /// Asks the template to fork a supervisor, and returns its PID. Blocks during the fork.
+  /// Asks the fork server to start a supervisor, and returns its PID. Blocks during the fork.
   func startSupervisor(for pod: PodDirectory) throws(Errno) -> Int32 {
     try requests.write(Bytes(pod.uid))
     let timeout = Self.timeoutMilliseconds

@@ -11,7 +11,7 @@ final class ClaimPreparer: Sendable {
   private let node: NodeDirectory
   private let client: PluginClient
   private let registry: LoopBound<PluginRegistry>
-  /// Held from reading the pods' `claims` files until one of them has been written.
+  /// Makes reading all pods' `claims` files and then writing one of them atomic.
   private let recordsLock = Guarded(false)
   /// Held while a driver is called, so that a shared claim is not prepared and unprepared at once.
   private let driverLocks = Guarded<[String: Guarded<Bool>]>([:])

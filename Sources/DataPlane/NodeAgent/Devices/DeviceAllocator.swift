@@ -11,7 +11,7 @@ final class DeviceAllocator: Sendable {
   private let kubelet: KubeletDirectory
   private let plugins: DevicePlugins
   private let client: PluginClient
-  /// Held from reading the allocations until a new one is written.
+  /// Makes reading the existing allocations and writing a new one atomic.
   private let lock = Guarded(false)
 
   init(

@@ -2,8 +2,8 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Reads the log of one container attempt, from its oldest rotated file to the end of its current
-/// file. It continues across rotations.
+/// Reads the log of one container attempt (one run of a container), from its oldest rotated file to
+/// the end of its current file. It continues across rotations.
 final class LogFileReader {
   /// The path of the current log file, with links resolved.
   private let path: String

@@ -14,7 +14,7 @@ final class LogStream {
   /// Nil until the response headers have been sent.
   var sink: (any LogSink)?
 
-  /// The log of one attempt.
+  /// The log of one run of a container.
   struct AttemptLog {
     let uid: String
     let container: String

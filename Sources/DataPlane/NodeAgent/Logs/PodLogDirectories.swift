@@ -46,7 +46,7 @@ final class PodLogDirectories {
     let saved = PodLogFiles(pod).settings
     var settings = saved
     settings.rotation = rotation
-    // In a copy of a cluster directory, the location belongs to the original pod.
+    // If the cluster directory was copied, the saved log location belongs to the original pod.
     if let owner = saved.location?.owner, owner != pod.path, Files.exists(owner) {
       settings.location = nil
     }

@@ -19,7 +19,7 @@ final class NetworkPolicyEnforcer {
   private var isSaving = false
   /// The latest contents of the disk cache, if they have not been saved yet.
   private var unsaved: Bytes??
-  /// Commands that are delayed until the given number of cache saves have finished.
+  /// The kernel commands that wait until the policy cache has been saved `saves` more times.
   private var delayed: (commands: [IPFamily: PolicyCore.KernelCommand], saves: Int)?
 
   static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
@@ -127,7 +127,7 @@ final class NetworkPolicyEnforcer {
       }
       return nil
     } catch {
-      // The old cache may allow too much. An empty one counts as corrupt, so no pod starts with it.
+      // Empty the old cache, which may allow too much. No pod starts with an empty (corrupt) one.
       try? Files.open(path, [.write, .create, .truncate], mode: 0o600).sync()
       return error
     }

@@ -20,8 +20,8 @@ final class NodeRouter: Sendable {
   private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
   private let directory: String
-  /// The routings for which this process has prepared the host. The lock also guards the
-  /// directory's files.
+  /// The `NodeRouting`s that this process has installed on the host. The lock also guards the files
+  /// in the `network` directory.
   private let prepared = Guarded<Set<NodeRouting>>([])
   /// The connected pods, by link name. The lock serializes repairs and removals.
   private let connected = Guarded<[String: (link: PodLink, addresses: [IPAddress])]>([:])

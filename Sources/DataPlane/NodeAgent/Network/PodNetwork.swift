@@ -140,7 +140,7 @@ public final class PodNetwork: Sendable {
       try router.dropUnencryptedCNIPodTraffic()
     }
     try bridgeFilter.enableIfNeeded(attachment.chain)
-    // Earlier releases created links that the DNS server cannot follow.
+    // Recreate resolv.conf links from earlier releases, which the DNS server cannot follow.
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {

@@ -8,15 +8,15 @@ import NodeAgentCore
 ///     container-files/<layer name>/<container>_<replica>_<n>/
 ///         upper, work     the directories of the overlay
 ///         owner           the UID of the last pod that used the layer
-///         namespace       the UID of that pod's namespace, unless the layer is older
+///         namespace       the UID of that pod's namespace, missing in layers of earlier releases
 ///
 /// The replicas of a Deployment have no index, so each takes a layer that no other one uses.
 struct PersistentWritableLayers: Sendable {
   let node: NodeDirectory
 
   static let sweepInterval = Duration.seconds(60)
-  /// The number of sweeps for which an unused layer is kept, because a controller can delete a pod
-  /// before it creates the replacement.
+  /// The number of `removeUnreferencedLayers` calls for which an unused layer is kept, because a
+  /// controller can delete a pod before it creates the replacement.
   private static let unusedSweepsMax = 5
 
   private var path: String { node.path + "/container-files" }
@@ -49,7 +49,7 @@ struct PersistentWritableLayers: Sendable {
     }
   }
 
-  /// Records when the layer was last used, so that the next pod prefers it to a removed replica's.
+  /// Updates the layer's time of last use, because a new pod takes the most recently used layer.
   static func markUsed(of layer: String) {
     // A full disk must not prevent a container from stopping.
     try? Files.open(layer + "/owner", .write).write(Bytes(owner(of: layer)))
@@ -72,8 +72,8 @@ struct PersistentWritableLayers: Sendable {
     }
   }
 
-  /// Removes the layers that no pod has referred to for several sweeps. Takes and returns the
-  /// number of consecutive sweeps in which each name was unused.
+  /// Removes the layers that no pod has referred to for several calls. Takes and returns the number
+  /// of consecutive calls in which each layer name was unused.
   func removeUnreferencedLayers(after previousCounts: [String: Int]) throws -> [String: Int] {
     guard Files.exists(path), case var unused = Set(try Files.list(path)), !unused.isEmpty else {
       return [:]

@@ -5,8 +5,8 @@ import NodeAgentCore
 
 /// A node's `/var/lib/kubelet`, which has the sockets of plugins and the mounts of their volumes.
 ///
-/// One node on a host uses the real directory, unless a kubelet does. Any other node has its own in
-/// the node's directory, and its pods get that one for `hostPath` volumes in `/var/lib/kubelet`.
+/// Only one node on a host uses the real path, and none if a kubelet does. Other nodes use a
+/// substitute in their state directory, to which their pods' `hostPath` volumes are redirected.
 struct KubeletDirectory: Sendable {
   let path: String
 
@@ -34,7 +34,7 @@ struct KubeletDirectory: Sendable {
   func contains(hostPath: String) -> Bool { (hostPath + "/").hasPrefix(bytes: path + "/") }
 
   /// Makes the directory a shared mount, unless it is on one, so that the mounts of a CSI driver's
-  /// container reach the host. Call it before mounting anything there, which it would hide.
+  /// container reach the host. Call it first, because it would hide existing mounts there.
   func makeSharedMount() throws(HostOperationError) {
     // The agent and several pod supervisors may do this at the same time.
     let lock = try HostFiles.lockDirectory(path)

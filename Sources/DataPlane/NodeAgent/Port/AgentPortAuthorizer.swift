@@ -41,7 +41,7 @@ final class AgentPortAuthorizer {
   func authorize(
     _ request: HTTPRequest, path: [String], on id: HTTPStreamID, completion: @escaping Completion
   ) {
-    // An API server has already authorized its own client.
+    // A request from an API server needs no review, because the API server has authorized the user.
     if configuration.isAPIServer(request.peer) { return completion(nil) }
     let permissions = NodePermission.sufficientPermissions(
       isGet: request.method == "GET", path: path)

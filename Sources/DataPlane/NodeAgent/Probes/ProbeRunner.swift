@@ -7,8 +7,8 @@ import NodeAgentCore
 /// uses the supervisor's frame protocol, and responds with `failed` if a command must run through
 /// the runtime instead.
 ///
-/// It is a separate process because each command starts as a fork of it that the container can
-/// access. So it holds no keys, and its executable is on a read-only mount.
+/// Each command starts as a fork of this process, and the container can access that fork. So this
+/// is a separate process that holds no keys, and its executable is on a read-only mount.
 public final class ProbeRunner: EventSource {
   private let podsDirectory: String
   private let loop: EventLoop

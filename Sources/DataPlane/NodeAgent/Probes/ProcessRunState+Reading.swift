@@ -3,7 +3,7 @@ import Linux
 import NodeAgentCore
 
 extension ProcessRunState {
-  /// The threads of a container with more than this are not checked, as that would delay the agent.
+  /// The maximum number of threads to inspect. Larger containers are skipped to avoid delays.
   private static let threadsMax = 128
 
   /// Reads the state of a process from /proc. With `group`, all threads of its container count.

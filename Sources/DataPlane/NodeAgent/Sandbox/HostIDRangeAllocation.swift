@@ -35,7 +35,7 @@ struct HostIDRangeAllocation {
       if try isOwned(range) { return range }
       if try tryClaimRange(range) { return range }
     }
-    // A random start rarely picks the range of a pod that was just deleted or is yet to restart.
+    // Start at random, to rarely pick the range of a just deleted or not yet restarted pod.
     let start = Int(Machine.randomUInt64() % UInt64(ranges.count))
     for range in [ranges.dropFirst(start), ranges.prefix(start)].joined() {
       // Write `recordPath` first, so that a crash never leaks a range.

@@ -50,7 +50,7 @@ final class ContainerAttempt {
 
   // MARK: - Starting
 
-  /// Reports `spawned` or `startFailed`, unless it throws.
+  /// Creates the container's process. Reports `spawned` or `startFailed`, unless it throws.
   func spawn(in pod: PodStateSnapshot) throws(HostOperationError) {
     // The directory still exists only if the previous cleanup failed.
     if directory.exists {
@@ -125,7 +125,7 @@ final class ContainerAttempt {
     }
   }
 
-  /// An ID for a host process. Log collectors expect 64 hexadecimal digits in the name of a link.
+  /// The container ID of a host process: 64 hexadecimal digits, as log collectors expect.
   private var processID: String {
     let parts: [UInt64] = [0, 0, UInt64(clamping: process?.pid ?? 0), process?.startTicks ?? 0]
     return parts.map { Hex.zeroPadded($0) }.joined()

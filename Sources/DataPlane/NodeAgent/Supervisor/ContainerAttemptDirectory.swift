@@ -46,7 +46,8 @@ struct ContainerAttemptDirectory {
 
   func fifoPath(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
-  /// Outside the attempt's directory, which is removed before the observed state is saved.
+  /// The file with the exit status. It is outside this directory, which is removed before the
+  /// supervisor saves the observed state.
   private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
   func write(_ record: ExitRecord) throws(Errno) {

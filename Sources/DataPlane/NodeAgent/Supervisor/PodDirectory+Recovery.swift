@@ -24,8 +24,8 @@ extension PodDirectory {
     }
   }
 
-  /// Reads the pod's spec. If that of a started pod is lost, returns `.unknown`, which leaves the
-  /// pod unchanged until its spec is known again. Stopping the pod would delete its volumes.
+  /// Reads the pod's spec. If a started pod's spec is lost, returns `.unknown`, which leaves the
+  /// pod running until its spec is known again. Stopping the pod would delete its volumes.
   func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
     let found = try Self.nilIfCorrupt(readSpec)
     guard found?.value.isEmpty != false, hasStarted else { return found }

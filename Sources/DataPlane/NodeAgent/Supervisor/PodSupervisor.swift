@@ -46,8 +46,8 @@ public final class PodSupervisor {
   private static let shutdownGraceMilliseconds: Int64 = 10_000
   /// How long clients may take to read the last output of a terminated pod.
   private static let drainTimeout = Duration.seconds(5)
-  /// How long the copy of runc is used. Each agent creates a new copy, and old pods must not keep
-  /// them all in memory.
+  /// How long a supervisor keeps its `InMemoryRuncBinary`. Each agent creates a new copy, and
+  /// long-running pods must not keep them all in memory.
   private static let runcCopyLifetime = Duration.seconds(10)
 
   /// Acquires the pod's lock, or fails without waiting. Call it before any other thread is started.
@@ -217,7 +217,7 @@ public final class PodSupervisor {
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt
-      // This overlaps with runc's creation of the container, so it adds no delay.
+      // Sync now, while runc is creating the container, so that the sync adds no delay.
       context.tryOrLog("flush the pod directory to disk", syncDirectory)
     } catch {
       host.enqueue(.startFailed(name: spec.name, attempt: number, message: error.message))

@@ -11,8 +11,8 @@ public enum SupervisorForkServer {
   /// Pipe writes of this size are atomic, and only one message is in flight at a time.
   static let messageBytesMax = 512
 
-  /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it
-  /// returns the pod's directory, and `runc` holds the current copy.
+  /// Forks supervisors until the agent exits, and then returns nil. In each forked child, it
+  /// returns the pod's directory, with `runc` set to the current in-memory copy of runc.
   public static func serveForkRequests(podsDirectory: String, runc: InMemoryRuncBinary)
     throws(Errno) -> PodDirectory?
   {

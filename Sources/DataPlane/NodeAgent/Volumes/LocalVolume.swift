@@ -9,7 +9,7 @@ import Objects
 ///     volumes/<name>/size         the size to which the file system was last expanded
 ///     volumes/<name>/files        its mount point
 ///     volumes/<name>/files/data   the directory that pods mount
-///     volumes/<name>/unlimited    replaces the first two: why `files` is a plain directory
+///     volumes/<name>/unlimited    if there is no image: why `files` is a plain directory
 ///
 /// Pods mount a subdirectory of the file system, so they do not see `lost+found`, and cannot write
 /// to the node's disk by mistake while the image is not mounted.
@@ -146,7 +146,7 @@ struct LocalVolume {
     try write("\(bytes)", to: sizeFile)
   }
 
-  /// The directory is writable by every user of a pod. Its parents keep the host's users out.
+  /// Creates `data`, writable by every pod user. Its parents' modes deny access to host users.
   private func makeDataDirectory() throws(HostOperationError) {
     try mapErrnoToHostFailure(to: "create \(data)") { () throws(Errno) in
       try Files.makeDirectories(data, mode: 0o700)

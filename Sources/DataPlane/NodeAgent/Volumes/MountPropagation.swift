@@ -18,7 +18,7 @@ extension BindMount.Propagation {
     }
   }
 
-  /// Throws if mounts would not propagate at a host path, which only the administrator may change.
+  /// Throws if mounts would not propagate at a host path. The agent never changes a host mount.
   func checkSupported(at path: String) throws(HostOperationError) {
     if self == .isolated { return }
     let tags = try mapErrnoToHostFailure(to: "find the mount of \(path)") { () throws(Errno) in

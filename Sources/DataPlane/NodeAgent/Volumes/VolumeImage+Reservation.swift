@@ -1,8 +1,8 @@
 import Linux
 import NodeAgentCore
 
-/// Reserves the blocks of an image. A write to a hole in it is acknowledged from the page cache,
-/// and is lost if the node's disk is full when it is written back.
+/// Preallocates the blocks of an image file. A write to a hole in a sparse file succeeds in the
+/// page cache, but is lost if the node's disk is full when it is written back.
 extension VolumeImage {
   /// The magic numbers of btrfs, ZFS and bcachefs, on which overwriting needs free space too.
   private static let copyOnWrite: Set<UInt64> = [0x9123_683E, 0x2FC1_2FC1, 0xCA45_1A4E]

@@ -2,8 +2,7 @@ import Base
 import EtcdAPI
 import JSON
 
-/// Reconciles pods: turns their specs and observed state into desired states, supervisor starts and
-/// status reports.
+/// Reconciles pods: computes desired states, starts supervisors and reports pod status.
 extension AgentCore {
   /// The delay before retrying after a failure that may go away by itself, such as a full disk.
   static let retryDelay = Duration.seconds(5)
@@ -184,7 +183,7 @@ extension AgentCore {
   /// Starts the pod's probes and hooks that are due, and schedules the next ones.
   mutating func runProbes(_ uid: String, _ context: inout StepContext) {
     nextProbeTimes[uid] = nil
-    // Holding a copy of the pod here would make the mutation below copy its health state.
+    // Keep no copy of the pod here, or the mutation below would trigger a copy-on-write.
     let target = pods[uid].flatMap {
       $0.canPlan && !$0.awaitsSources ? $0.probeTarget(host: configuration.address) : nil
     }
@@ -214,7 +213,7 @@ extension AgentCore {
     guard pods[uid]?.hasSpec == false, let spec = pods[uid]?.pendingSpec else { return }
     var pod = AgentPod(uid: uid)
     pod.handleSpecSaved(StoredPod(uid: uid, spec: spec), for: decodingContext, at: context.moment)
-    // A deleted pod would be reported as terminated, although its containers may still run.
+    // Skip a deleted pod. It would be reported as terminated, though its containers may still run.
     guard case .run = pod.intent else { return }
     pod.handleSupervisorExit(
       .failed("the node agent cannot use the pod's directory on disk: see its log"),
@@ -235,7 +234,7 @@ extension AgentCore {
       if report.status.isStarting || pod.health.isSettling || isTearingDown {
         configuration.startReportDelay
       } else if report.status.isReady {
-        // Users wait for readiness, and no further change is expected.
+        // Report a ready pod immediately: users wait for it, and no further change is expected.
         .zero
       } else {
         configuration.reportDelay

@@ -362,8 +362,8 @@ extension AgentCore {
       }
       reports.handleWriteConflict(write, current: found.kvs.first, now: context.now)
     case .unknown:
-      // The write may still arrive after later ones. The new session's fencing token makes the
-      // store reject it.
+      // The write may still arrive after later ones. Start a new session, whose fencing token makes
+      // the store reject it.
       reports.handleWriteFailure(write, retryAt: context.now)
       endSession(
         "the store did not confirm a status update; starting a new session with the store", &context

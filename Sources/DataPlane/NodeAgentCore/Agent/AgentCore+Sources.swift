@@ -18,7 +18,7 @@ extension AgentCore {
     }
     for key in needed.subtracting(current).inStoreOrder {
       if sources[key]?.informer.isListed == true {
-        // The agent's own informer has seen the pod, and everything that was written before it.
+        // Require the pod's revision, so that the pod gets data that is no older than itself.
         let revision = min(pods[uid]?.storedSpec?.revision ?? 0, session.informer?.revision ?? 0)
         sources[key]?.readers[uid] = revision
         sources[key]?.informer.requireRevision(revision)
@@ -118,7 +118,7 @@ extension AgentCore {
 }
 
 extension Sequence<ObjectKey> {
-  /// The keys in a deterministic order, because the order of a set must not affect the effects.
+  /// The keys in a deterministic order, so that the agent's behavior does not depend on hashing.
   fileprivate var inStoreOrder: [ObjectKey] {
     sorted { StoreKey.object($0).bytes < StoreKey.object($1).bytes }
   }

@@ -2,8 +2,8 @@ import Base
 
 /// Reconciles the node's static pods with their manifests.
 extension AgentCore {
-  /// Handles the manifests, which are read after a change and periodically. A static pod that the
-  /// node has failed is then retried, because no controller would replace it.
+  /// Handles the manifests, which are read after a change and periodically. Failed static pods are
+  /// retried at that time, because no controller would replace them.
   mutating func handle(staticPods manifests: [StaticPod], _ context: inout StepContext) {
     staticPods = manifests
     for uid in podUIDs where StaticPod.isStatic(uid) {

@@ -68,9 +68,9 @@ public struct AgentCore: Core, Sendable {
     case usageScanned(
       PressureSignal, usage: [String: PodResourceUsage],
       available: [PressureSignal: AvailableResource])
-    /// The active shutdown request, if any. It is first sent just before `start`, in one batch.
+    /// The active shutdown request, if any. First sent right before `start`, in the same batch.
     case shutdown(NodeShutdownRequest?)
-    /// All pods that the host's manifests currently define, with unique names. It follows `start`.
+    /// The static pods in the host's manifest files, with unique names. Sent only after `start`.
     case staticPods([StaticPod])
     case tick
     /// Stops the agent. The pods keep running, and the heartbeat remains until its lease expires.
@@ -115,7 +115,7 @@ public struct AgentCore: Core, Sendable {
   /// Whether this agent process has read the desired state from the store yet.
   enum InitialSyncState: Equatable {
     case pending(until: Instant)
-    /// The store has not responded in time. Pods that a reboot stopped restart from their files.
+    /// The store has not responded in time. Pods stopped by a reboot restart from the saved specs.
     case overdue
     case completed
   }

@@ -57,7 +57,7 @@ extension AgentPod {
     prerequisites.defersAPIAccess ? ConfigSourceContents() : sources
   }
 
-  /// Also pulls the images of containers that have never run, so no pull awaits an init container.
+  /// Requests images, also for containers yet to run, so pulls do not wait for init containers.
   private mutating func fetchImages(
     of setup: OCIPodConfiguration, due: [String: Int], _ context: inout PrerequisiteContext
   ) {

@@ -250,7 +250,7 @@ struct AgentPod: Sendable {
         field: "spec", expected: "at most \(PodConfigSources.countMax) ConfigMaps and Secrets")
     }
     if runtime == .process {
-      // Only the host's administrator can write a static pod.
+      // Static pods are exempt, because only the host's administrator can create them.
       if !decodingContext.isHollow, !StaticPod.isStatic(uid) {
         try RuntimeClass.checkHostProcessAllowed(object, for: decodingContext)
       }

@@ -74,7 +74,7 @@ public indirect enum PodRuntimeEvent: Hashable, Sendable {
   /// A process that the observed state lists as running has exited.
   case exitUnrecorded(uid: String, ProcessIdentity)
   case callCompleted(ProbeOrHookCall, ProbeOrHookResult)
-  /// Follows an `observed` event with the state after the supervisor's exit.
+  /// The supervisor has exited. An `observed` event with its final state precedes this one.
   case supervisorExited(uid: String, SupervisorExit)
 }
 

@@ -1,8 +1,8 @@
 public import Base
 import JSON
 
-/// The extended resources and ResourceClaims of one container. Resources without a device plugin
-/// are only counted.
+/// The extended resources and ResourceClaims that one container requests. A resource without a
+/// device plugin counts against the node's capacity, but provides no device.
 public struct DeviceRequest: Hashable, Sendable {
   public let container: String
   public let counts: [String: Int]

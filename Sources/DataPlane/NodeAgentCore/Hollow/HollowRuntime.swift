@@ -111,7 +111,7 @@ public struct HollowRuntime: Sendable {
     pods[uid, default: HollowPod()].runToCompletionContainers = containers
   }
 
-  /// Replaces the pod's exit plan, also for containers that are already running.
+  /// Sets when and how the pod's containers exit, including those that are already running.
   mutating func setExitPlan(_ exitPlan: HollowContainerExitSettings?, in uid: String) {
     guard exitPlan != pods[uid]?.exitPlan else { return }
     pods[uid, default: HollowPod()].exitPlan = exitPlan

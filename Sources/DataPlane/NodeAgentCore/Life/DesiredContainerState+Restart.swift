@@ -16,7 +16,7 @@ extension DesiredContainerState {
 
   private static let resetSandbox = "reset"
 
-  /// Returns the number of consecutive restarts before the one that follows this exit.
+  /// Returns the consecutive restart count that determines the backoff after this exit.
   func consecutiveRestarts(before exit: ContainerExit, _ backoff: RestartBackoff) -> Int {
     // The restart is already in the desired state, and counted.
     if exit.attempt < attempt { return max(0, consecutiveRestarts - 1) }

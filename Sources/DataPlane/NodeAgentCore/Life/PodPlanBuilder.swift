@@ -33,7 +33,7 @@ struct PodPlanBuilder {
     let isIdle = isSettled && isComplete
     desiredState.isReleased =
       isIdle && (desiredState.isReleased || input.isSupervised || !desiredState.containers.isEmpty)
-    // Clear the sandbox before its teardown starts, so that a partial one never counts as complete.
+    // Clear the sandbox before its teardown, so that a partly removed one never counts as ready.
     if isIdle { desiredState.sandbox = nil }
     if desiredState != input.desiredState ?? DesiredPodState(generation: 0, containers: []) {
       desiredState.generation += 1
@@ -198,8 +198,8 @@ struct PodPlanBuilder {
     _ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0
   ) {
     let last = desiredState[spec.name]
-    // The observed state is ahead only after the desired state was lost. Its attempt must not run
-    // again.
+    // The observed attempt number is higher only if the desired state was lost. Adopt that number,
+    // so that the attempt does not run again.
     let attempt = max((last?.attempt ?? 0) + 1, input.observedState?[spec.name]?.attempt ?? 0)
     guard var spec = pod.setup == nil ? spec : input.preparedSpecs[spec.name] else {
       isPreparing = true

@@ -16,7 +16,7 @@ struct MetricsWriter {
     }
   }
 
-  /// Adds a sample for each row that has a value. A name that ends in `_total` is a counter.
+  /// Adds a sample for each subject that has a value. A name that ends in `_total` is a counter.
   mutating func addMetric<Subject, Value: Numeric>(
     _ name: String, _ help: String, of rows: [LabeledSubject<Subject>], _ value: (Subject) -> Value?
   ) {

@@ -11,7 +11,7 @@ public struct BridgeLayout: Equatable, Sendable {
   /// The bridge's MAC address, which also identifies the cluster that owns it.
   public let hardwareAddress: [UInt8]
 
-  /// All clusters use the same name, because a host can route the Service addresses of only one.
+  /// The bridge's name. It is fixed, because a host can route only one cluster's Service addresses.
   public static let name = "keelson0"
   public static let table = "keelson-bridge"
   public static let nodeInterface = "eth0"

@@ -4,7 +4,7 @@ import NodeNetworkCore
 
 /// The route and the nftables table that a node maintains on its host for one pod range.
 ///
-/// Several nodes may share a host and even a range, so both have a tag that is unique to this node.
+/// Several nodes may share a host and a range, so the route and the table have a per-node tag.
 public struct NodeRouting: Hashable, Sendable {
   public let range: IPRange
   private let tag: UInt32

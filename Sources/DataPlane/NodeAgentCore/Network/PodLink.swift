@@ -57,8 +57,8 @@ public struct PodLink: Equatable, Sendable {
   /// Returns the `nft -f` script for the pod's host ports.
   ///
   /// A packet for 127.0.0.1 is forwarded only if the host sent it. Source addresses are preserved,
-  /// except the two for which the pod's reply would bypass the host: a loopback address, and its
-  /// own. Under IPVS, Service addresses are local to the host, but they have no host ports.
+  /// except loopback addresses and the pod's own, whose replies would bypass the host. Under IPVS,
+  /// Service addresses are local to the host, but they have no host ports.
   public func hostPortScript(podAddress: IPAddress, serviceRange: IPRange) -> String {
     let (family, ip) = (podAddress.family, podAddress.family.nftName)
     let translations = ports.compactMap { port in

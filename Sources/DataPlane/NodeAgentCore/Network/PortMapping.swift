@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// A node port that is forwarded to a pod's port (core/v1 ContainerPort with a `hostPort`).
+/// A host port that is forwarded to a pod's port (core/v1 ContainerPort with a `hostPort`).
 public struct PortMapping: Hashable, Sendable {
   public var transport: Transport
   /// Empty for all addresses of the host.

@@ -2,8 +2,8 @@ import Base
 public import JSON
 public import Objects
 
-/// The settings that a pod requests for its containers with the annotations of `DockerCompatibility`.
-/// Each name starts with the pod's namespace, so that it cannot refer to a pod in another one.
+/// The container settings that a pod requests with `DockerCompatibility` annotations. Each name
+/// starts with the pod's namespace, so that it cannot refer to a pod in another one.
 public struct ContainerAnnotationOptions: Hashable, Sendable {
   /// The name under which the node keeps the writable layer.
   public var layerName: String?

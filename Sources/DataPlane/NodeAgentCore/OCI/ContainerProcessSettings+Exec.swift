@@ -20,7 +20,7 @@ extension ContainerSpec {
 }
 
 extension ContainerProcessSettings {
-  /// Applies the options of a command that `ContainerSpec.authorize` has accepted.
+  /// Applies the options of a command that `ContainerSpec.authorizeExec` has accepted.
   public mutating func apply(_ exec: DockerCompatibility.ExecOptions, accounts: ImageAccounts)
     throws(HostOperationError)
   {

@@ -80,7 +80,7 @@ private struct ContainersInStartOrder {
     }
   }
 
-  /// Returns the peak of their combined amount, or nil if one of them has no such amount.
+  /// Returns the highest total over containers that run together; nil if one has no such amount.
   func peakTotal(of amount: (ContainerResources) -> Int64?) -> Int64? {
     var runningTotal: Int64 = 0
     var peak: Int64?

@@ -56,8 +56,8 @@ extension ContainerSecurityContext {
     hasSELinuxOptions = !seLinux.isEmpty && !["spc_t", "unconfined_t"].contains(seLinux.type)
   }
 
-  /// Chooses the AppArmor profile by name, so that pod supervisors of earlier releases apply it
-  /// too. Throws if the host cannot enforce it: a failed start would look like a crash.
+  /// Resolves the AppArmor profile to a name, which supervisors of earlier releases also apply.
+  /// Throws if the host cannot enforce it, because a failed start would look like a crash.
   mutating func resolveAppArmor(
     of container: CoreV1.Container, in pod: CoreV1.Pod, on modules: SecurityModules
   ) throws(PodError) {

@@ -88,8 +88,8 @@ struct ContainerTemplate: Sendable {
     (oci.edits, oci.hugePages) = (edits, HugePages.limitsByPageSize(in: container.resources))
     oci.edits.append(ContainerEdits(deviceVolumesOf: container, in: fields.pod.spec))
     oci.options = try ContainerAnnotationOptions(of: fields.pod.metadata)
-    // Persistent files would bypass the pod's storage limit, and be owned by the IDs of one user
-    // namespace.
+    // Do not persist the writable layer if it would bypass the pod's storage limit, or if its files
+    // would be owned by the IDs of the pod's user namespace.
     if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
     try oci.security.resolveAppArmor(
       of: container, in: fields.pod, on: decodingContext.securityModules)

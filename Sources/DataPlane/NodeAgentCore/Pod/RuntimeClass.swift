@@ -21,8 +21,8 @@ public enum RuntimeClass: String, Sendable {
     image.isEmpty || image == "none"
   }
 
-  /// Throws if the image `none` of one container would make another one, such as an injected
-  /// sidecar, run on the host instead of in its image.
+  /// Throws if one container's image `none`, which selects host processes, would make another
+  /// container, such as an injected sidecar, run on the host instead of in its image.
   static func checkImages(ofHostProcess pod: CoreV1.Pod) throws(PodError) {
     let spec = pod.spec
     let images = spec.initContainers.map(\.image) + spec.containers.map(\.image)

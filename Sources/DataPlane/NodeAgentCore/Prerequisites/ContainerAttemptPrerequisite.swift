@@ -8,7 +8,7 @@ struct ContainerAttemptPrerequisite<Value: Sendable>: Sendable {
   private(set) var isInProgress = false
   private var retries = RetryState()
 
-  /// Continues `previous` if that is for the same attempt, or has a command in progress.
+  /// Keeps the state of `previous` if it is for the same attempt or has a command in progress.
   init(attempt: Int, continuing previous: Self?) {
     if let previous, previous.attempt == attempt || previous.isInProgress {
       self = previous

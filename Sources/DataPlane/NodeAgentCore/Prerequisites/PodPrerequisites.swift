@@ -104,7 +104,7 @@ struct PodPrerequisites: Sendable {
     return texts
   }
 
-  /// The prefix of the keys in `images` that are volumes. No container can have such a name.
+  /// The prefix that marks image volumes in the keys of `images`. No container name contains it.
   static let volumePrefix = "/"
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.

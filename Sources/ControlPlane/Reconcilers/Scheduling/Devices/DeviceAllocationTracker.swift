@@ -3,8 +3,9 @@ import ReconcilerKit
 
 /// Tracks the cached ResourceClaims, and the allocations of the current plan.
 ///
-/// A transaction writes only one claim, so a pod takes three plans: its claims get the finalizer,
-/// then their allocation and reservation, and then the pod is bound. Each plan decides again.
+/// A transaction writes only one claim, so a pod takes three scheduling rounds: its claims get the
+/// finalizer, then are allocated and reserved, and then it is bound. Each round selects a node
+/// anew.
 struct DeviceAllocationTracker {
   private let view: ClusterView
   private let inventory: DeviceInventory
@@ -12,7 +13,8 @@ struct DeviceAllocationTracker {
   /// The claims that this plan writes.
   private var written: [StoreKey: ResourceV1.AllocationResult] = [:]
 
-  /// Each claim costs one of a transaction's 128 compares. The dispatcher checks them all again.
+  /// The maximum number of claims that a bind checks, because a transaction has at most 128
+  /// compares. `PodDispatcher` later checks all claims.
   private static let guardsMax = 16
 
   init(_ view: ClusterView) {

@@ -18,7 +18,7 @@ struct DeviceSearch {
   private let requests: [ClaimRequest]
   private let devices: [ResourceSliceDevice]
   private let freeCounters: [ResourceSliceDevice.ID: Int128]
-  /// The devices that each option selects, by request index and option name.
+  /// The devices that match each `DeviceRequestAlternative`, by request index and alternative name.
   private var selected: [Int: [String: [ResourceSliceDevice]]] = [:]
   private var stepsLeft = 100_000
   private let budget: DeviceSearchBudget
@@ -78,7 +78,7 @@ struct DeviceSearch {
     return found
   }
 
-  /// Picks `count` more devices for an option, and then satisfies the later requests.
+  /// Picks `count` more devices for one alternative of a request, then satisfies later requests.
   private mutating func pickDevices(
     _ count: Int, of candidates: ArraySlice<ResourceSliceDevice>,
     for option: DeviceRequestAlternative,

@@ -2,9 +2,8 @@ import Base
 
 /// The cost limit for finding one pod's devices, in CEL cost units.
 ///
-/// Each node adds an allowance that is enough for ordinary claims. Any cost beyond that comes from
-/// a reserve shared by all nodes. Using the reserve delays the namespace's next pods
-/// (`DeviceSearchBackoff`).
+/// Each examined node adds enough budget for ordinary claims. Any further cost comes from a reserve
+/// shared by all nodes, whose use delays the namespace's next pods (`DeviceSearchBackoff`).
 final class DeviceSearchBudget {
   private var allowance = DeviceSearchBudget.allowancePerPod
   private(set) var usedReserve = 0

@@ -1,6 +1,6 @@
 import Objects
 
-/// The filters for a node's cordon, taints and labels, whose results no placement changes.
+/// The filters for a node's cordon, taints and labels. They do not depend on the node's pods.
 enum NodePropertyFilters {
   private static let cordon = Taint(key: "node.kubernetes.io/unschedulable", effect: .noSchedule)
 

@@ -7,7 +7,7 @@ import Registry
 struct DisruptionBudgetTracker {
   private let view: ClusterView
   private var allowances: [StoreKey: Int64] = [:]
-  /// The budgets that a step of this plan writes. A second write would conflict with it.
+  /// The budgets that this scheduling round already updates. A second update would conflict.
   private var written: Set<StoreKey> = []
 
   init(_ view: ClusterView) {

@@ -1,10 +1,10 @@
 import Objects
 
-/// Collects the changes since the last plan that could make an unschedulable pod schedulable.
+/// Collects the changes since the last scheduling round that could make a pod schedulable.
 struct ClusterChanges {
   /// The nodes from which a pod was removed.
   private var freed: Set<String> = []
-  /// The classes of the pods that were added or removed.
+  /// The equivalence classes of the pods that were added or removed.
   private var podClasses: Set<PodEquivalenceClass> = []
   /// The pod groups in which another pod was bound.
   private(set) var grownGroups: Set<PodGroup.Name> = []

@@ -8,8 +8,8 @@ struct QueueCursor: Comparable {
   private(set) var position = 0
   private var creationOrder: CreationOrder
   let priority: Int64
-  /// Whether the pod cannot go elsewhere, and so must precede pods that could take its capacity: it
-  /// is nominated, one of its volumes is tied to a node, or part of its group is running.
+  /// Whether the pod is nominated, has a volume that is tied to a node, or is in a partly running
+  /// group. Such a pod cannot go elsewhere, so it precedes pods that could take its capacity.
   private let isPinned: Bool
   /// The pod's relative size, because bin packing works best with large pods first. 0 for other
   /// profiles.

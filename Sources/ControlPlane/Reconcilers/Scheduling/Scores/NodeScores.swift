@@ -3,7 +3,7 @@ import Objects
 /// The feasible nodes for a pod, to be scored against each other.
 struct CandidateNodes {
   var indexes: [Int]
-  /// The total number of feasible nodes. A ranking omits those that cannot be the best.
+  /// The total number of feasible nodes, including those that `NodeRanking` has already ruled out.
   var count: Int
 }
 

@@ -16,7 +16,7 @@ struct ResourceScores: Equatable {
     case ratio([UtilizationShapePoint])
   }
 
-  /// A point of the RequestedToCapacityRatio function. Both values range from 0 to `Score.max`.
+  /// A point of the RequestedToCapacityRatio function. Both values are in `0...ScoreScale.max`.
   struct UtilizationShapePoint: Hashable {
     let utilization: Int64
     let score: Int64

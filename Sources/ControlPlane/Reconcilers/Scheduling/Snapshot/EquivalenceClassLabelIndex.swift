@@ -34,8 +34,8 @@ struct EquivalenceClassLabelIndex {
     }
   }
 
-  /// Returns a superset of the classes that this one's terms select, or whose terms select this
-  /// one. Returns nil if one of its terms requires no label value, and so may select any class.
+  /// Returns a superset of the classes that have an affinity relation to or from `podClass`.
+  /// Returns nil if one of its terms requires no label value, and so may select any class.
   func possiblyRelatedClasses(for podClass: PodEquivalenceClass) -> Set<PodEquivalenceClass>? {
     var found = bySelectedLabel[nil] ?? []
     for label in Self.labels(of: podClass) { found.formUnion(bySelectedLabel[label] ?? []) }

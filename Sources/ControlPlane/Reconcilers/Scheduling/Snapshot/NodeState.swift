@@ -19,8 +19,8 @@ struct NodeState {
   static let zoneLabel = "topology.kubernetes.io/zone"
   private static let hostLabel = "kubernetes.io/hostname"
 
-  /// The part that no placement changes. It is a single reference, because a search copies every
-  /// state that it visits.
+  /// The node properties that do not depend on its pods. This is a class, because the scheduler
+  /// copies every `NodeState` that it examines.
   private final class StaticProperties: Sendable {
     let name: String
     let meta: ObjectMeta

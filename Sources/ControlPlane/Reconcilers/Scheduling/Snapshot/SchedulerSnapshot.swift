@@ -42,8 +42,7 @@ struct SchedulerSnapshot {
 
   func node(named name: String) -> NodeState? { nodeIndexes[name].map { nodes[$0] } }
 
-  /// Returns a superset of the classes that this one's terms select, or whose terms select this
-  /// one.
+  /// Returns a superset of the classes that have an affinity relation to or from `podClass`.
   func podClasses(relatedTo podClass: PodEquivalenceClass) -> [PodEquivalenceClass] {
     podClassIndex.possiblyRelatedClasses(for: podClass).map(Array.init) ?? Array(podClasses.keys)
   }
@@ -116,7 +115,7 @@ struct SchedulerSnapshot {
     }
   }
 
-  /// Removes and returns the unreadable pods whose keys were deleted. No change reports them.
+  /// Removes and returns the unreadable pods that were deleted. The cache reports no such deletion.
   mutating func removeDeletedUnreadablePods(in view: ClusterView) -> [AssignedPod] {
     let deleted = unreadablePods.values.filter { !view.isUnreadable($0.pod.key) }
     for assigned in deleted { update(old: assigned.pod, new: nil, in: view) }

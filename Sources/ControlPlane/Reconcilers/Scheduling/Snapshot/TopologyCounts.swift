@@ -15,9 +15,9 @@ struct TopologyCounts {
     case affinity
     /// Pods that match a required anti-affinity term of the pod being scheduled.
     case antiAffinity
-    /// One of their required anti-affinity terms matches the pod.
+    /// Pods with a required anti-affinity term that matches the pod being scheduled.
     case existingAntiAffinity
-    /// One of their required affinity terms matches the pod.
+    /// Pods with a required affinity term that matches the pod being scheduled.
     case existingAffinity
     /// A preferred term of either pod matches. The count is the sum of the weights.
     case preferred

@@ -23,7 +23,8 @@ struct VolumeFilter {
     case impossible(FilterFailure)
   }
 
-  /// Each claim uses one of a Txn's 128 compares. The dispatcher checks them all again.
+  /// The maximum number of claims that a bind checks, because a transaction has at most 128
+  /// compares. `PodDispatcher` later checks all claims.
   private static let guardsMax = 100
 
   /// Whether all claims are bound, so that the pod can be bound.

@@ -48,7 +48,7 @@ struct ClaimBindingPlanner {
     return PendingClaimPlanner(claim: claim, view: view).plan
   }
 
-  /// Returns whether this unbound claim's plan would bind it, now that this volume is free.
+  /// Returns whether this claim is waiting for a volume and can be bound to this free one.
   func isBindable(given volume: PersistentVolume) -> Bool {
     !claim.wasBound && !claim.meta.isBeingDeleted && canBindFreeVolumes
       && !claim.matchingVolumes(among: [volume]).isEmpty

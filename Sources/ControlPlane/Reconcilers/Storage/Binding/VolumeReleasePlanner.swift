@@ -48,7 +48,7 @@ struct VolumeReleasePlanner {
     }
   }
 
-  /// Removes the reservation. One that a user set is retained for the next claim of that name.
+  /// Clears `claimRef`. If a user set it, only its uid is cleared, for the next claim of that name.
   private func planReservationRemoval() -> ReconcilePlan {
     let mark = PersistentVolume.boundByControllerAnnotation
     var updated = CoreV1.PersistentVolume(volume.object)

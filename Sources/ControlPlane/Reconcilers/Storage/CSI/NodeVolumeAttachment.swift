@@ -21,7 +21,7 @@ struct NodeVolumeAttachment {
   private let requiresAttach: Bool
   private let view: ClusterView
 
-  /// The field of the entry that stores `requiresAttach`, so that it outlasts the CSIDriver object.
+  /// The desired volume field that keeps `requiresAttach` in case the CSIDriver is deleted.
   static let attachesField = "attaches"
 
   enum Phase: String {

@@ -29,7 +29,7 @@ struct LocalVolumeCreation {
     else { return nil }
     var request = LocalVolumeRequest(
       claim: claim, storage: storage, owner: claim.volumeOwnerUID(in: view))
-    // Once the request has been sent, keep its setting. A quota may be added while the node is
+    // Once the node has the request, keep its `isUnlimited`. A quota may be added while the node is
     // creating the volume, and the result must match the desired state that the node received.
     if case .create(let bytes) = operation.desired {
       request.isUnlimited = bytes == DesiredVolumeState.unlimitedBytes
@@ -117,8 +117,8 @@ struct LocalVolumeCreation {
       : planGuardedWrites([operation.desiredStateIntent(.deleteIfEmpty)])
   }
 
-  /// Returns a plan that requires the PersistentVolume, the claim that the Event is about, and that
-  /// claim's namespace to be unchanged.
+  /// Returns a plan whose writes require the PersistentVolume, the Event's claim and that claim's
+  /// namespace to be unchanged.
   private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil)
     -> ReconcilePlan
   {

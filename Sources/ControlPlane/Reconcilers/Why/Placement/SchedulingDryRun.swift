@@ -59,8 +59,7 @@ struct SchedulingDryRun {
     return (group.name.text, needed, held)
   }
 
-  /// Returns the volume filter. Claims that block every node are explained before any node is
-  /// evaluated.
+  /// Returns the volume filter. Errors are ignored, because claim problems are explained earlier.
   private static func makeVolumeFilter(of pod: StoredObject, in view: ClusterView) -> VolumeFilter?
   {
     var tracker = VolumeBindingTracker(view)

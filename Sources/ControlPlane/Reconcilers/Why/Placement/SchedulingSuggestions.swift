@@ -15,7 +15,7 @@ struct SchedulingSuggestions {
   private static let nodeTrialsMax = 20
   private static let cordon = "node.kubernetes.io/unschedulable"
 
-  /// The smallest change of each kind. Each completes the sentence "it would fit".
+  /// The suggestions, at most one of each kind. Each completes the sentence "it would fit".
   var all: [String] {
     [rollout, replicas ?? deletion, request, spreading, label, taint, uncordoning].compactMap(
       \.self)

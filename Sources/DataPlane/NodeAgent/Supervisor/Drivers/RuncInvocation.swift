@@ -22,8 +22,8 @@ final class RuncInvocation {
   /// such as NOTIFY_SOCKET. runc works sequentially, so more Go threads would only spin.
   static let environment = InheritedEnvironment.variables.map(\.assignment) + ["GOMAXPROCS=1"]
 
-  /// Pass `attempt` for its single `create` call, whose files are stored and removed with the
-  /// attempt's directory. Any other call gets a temporary directory.
+  /// Pass `attempt` only for `runc create`, whose files are then kept in that directory. Any other
+  /// command gets a temporary directory.
   init(
     _ program: String, _ context: SupervisorContext, of attempt: ContainerAttemptDirectory? = nil
   ) throws(Errno) {
@@ -38,7 +38,7 @@ final class RuncInvocation {
 
   deinit {
     guard isTemporary else { return }
-    // Defer the removal past this loop iteration, at whose end the command's client is served.
+    // Remove the directory after this loop iteration, so that the client gets its response first.
     _ = context.loop.schedule(after: .milliseconds(1)) { [context, path] in
       context.tryOrLog("remove \(path)") { try Files.removeTree(path) }
     }

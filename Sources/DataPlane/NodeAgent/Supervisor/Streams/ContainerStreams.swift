@@ -12,7 +12,7 @@ import NodeAgentCore
 final class ContainerStreams: StreamTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
-  /// Whether the container runs for one client, which must get all of its output.
+  /// Whether the container waits for a client to attach, which must get all of its output.
   private let isForClient: Bool
   private let directory: ContainerAttemptDirectory
   private let context: SupervisorContext

@@ -132,7 +132,7 @@ final class ExecAttachSession: TCPConnectionDelegate {
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
-    // A command that is still starting stays attached, to get the frames that have arrived.
+    // Stay attached to a command that is still starting, so it gets the input already received.
     if stage != .waiting { detachFromTarget() }
     port.sessionClosed()
   }

@@ -10,7 +10,7 @@ struct BlockSet {
     words = [UInt64](repeating: 0, count: Int(sizeBytes / Self.blockBytes / 64) + 1)
   }
 
-  /// Creates the set of the blocks that have a byte outside of `free`.
+  /// Creates the set of all blocks that do not lie entirely within the byte ranges `free`.
   init(sizeBytes: UInt64, except free: [Range<UInt64>]) {
     self.init(sizeBytes: sizeBytes)
     var start: UInt64 = 0
@@ -20,7 +20,7 @@ struct BlockSet {
     }
   }
 
-  /// Adds each block that has one of these bytes.
+  /// Adds every block that overlaps this byte range.
   mutating func insertBlocks(_ bytes: Range<UInt64>) {
     let bytes = bytes.clamped(to: 0..<sizeBytes)
     guard !bytes.isEmpty else { return }
@@ -29,7 +29,7 @@ struct BlockSet {
     }
   }
 
-  /// The bytes of the blocks, in ascending ranges of at most 64 blocks.
+  /// The byte ranges that the blocks cover, in ascending order. Each spans at most 64 blocks.
   var ranges: [Range<UInt64>] {
     var ranges: [Range<UInt64>] = []
     for (index, word) in words.enumerated() where word != 0 {

@@ -11,7 +11,7 @@ struct DirectoryCopy: VolumeCopy {
   private let work: String
 
   private struct LargeFile {
-    /// The inode, the time of its last change and the size.
+    /// Identifies the file's contents by its inode number, change time and size.
     let version: String
     let path: String
   }

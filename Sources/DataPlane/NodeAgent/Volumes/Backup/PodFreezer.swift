@@ -13,8 +13,8 @@ struct PodFreezer: Hashable {
   private static let freezeTimeout = Duration.seconds(10)
   /// When each pod was last thawed. A pod that is frozen now has the latest possible time.
   private static let thawTimes = Guarded<[String: Instant]>([:])
-  /// Thaws the pods when its input is closed, which also happens if the node agent is killed. Its
-  /// arguments are pairs of a file and a value.
+  /// A shell script that thaws the pods when its stdin is closed, which also happens if the node
+  /// agent is killed. Its arguments are pairs of a cgroup file and the value to write.
   private static let thawScript =
     "timeout \(durationMax.components.seconds + 30) cat; "
     + #"while [ $# -gt 0 ]; do echo "$2" > "$1"; shift 2; done"#

@@ -31,8 +31,8 @@ struct VolumeSnapshot: Sendable {
     }
   }
 
-  /// Volumes that share pods, and those pods. They must be copied at the same point in time,
-  /// because a database can keep its tables on one volume and its log on another.
+  /// A set of volumes that share pods, together with those pods. The volumes are copied at the same
+  /// point in time, because a database can keep its tables on one volume and its log on another.
   private struct VolumeGroup {
     var volumes: Set<String>
     var pods: Set<PodFreezer> = []
@@ -50,7 +50,7 @@ struct VolumeSnapshot: Sendable {
       for volume in volumes { try volume.withMounted { () throws(HostOperationError) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
-      // Copy all volumes but the last twice, because they change while the later ones are copied.
+      // Make a second pass over the earlier volumes, which changed while later ones were copied.
       for copy in copies + copies.dropLast() { try copy.copyWhileRunning() }
       let group = try volumeGroup(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }

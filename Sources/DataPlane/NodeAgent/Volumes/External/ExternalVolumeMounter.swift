@@ -194,8 +194,8 @@ final class ExternalVolumeMounter: Sendable {
     }
   }
 
-  /// Detaches the mounts of a stopped node without their drivers, as a reboot would. The records
-  /// stay, so that the next agent completes the cleanup.
+  /// Detaches the mounts of a stopped node without their drivers, as a reboot would. The
+  /// `MountRecord`s stay, so that the next agent completes the cleanup.
   static func detachAll(of node: NodeDirectory) throws(HostOperationError) {
     let kubelet = KubeletDirectory(of: node)
     let podRecords = try node.listPodDirectories().map(MountRecords.init(of:))
