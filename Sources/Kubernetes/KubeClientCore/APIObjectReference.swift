@@ -48,7 +48,7 @@ public struct APIObjectReference: Hashable, Sendable, CustomStringConvertible {
     (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }
 
-  /// Returns whether both addresses identify the same object, possibly in different API versions.
+  /// Returns whether both refer to the same object, possibly in different API versions.
   public func isSameObject(as other: APIObjectReference) -> Bool {
     (group, kind, namespace, name) == (other.group, other.kind, other.namespace, other.name)
   }

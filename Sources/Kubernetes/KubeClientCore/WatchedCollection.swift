@@ -18,7 +18,7 @@ public struct WatchedCollection: Hashable, Sendable {
     self.label = label
   }
 
-  /// The same collection, for a kind that another add-on may or may not have defined.
+  /// A copy with `isOptional` set, for a kind whose CRD may not be installed.
   public var optional: WatchedCollection {
     var collection = self
     collection.isOptional = true
@@ -29,7 +29,7 @@ public struct WatchedCollection: Hashable, Sendable {
     address(of: "").collectionPath + (label.map { "?labelSelector=\($0)" } ?? "")
   }
 
-  /// Returns the address of an object. The namespace defaults to that of the collection.
+  /// Returns a reference to an object. The namespace defaults to that of the collection.
   public func address(of name: String, in namespace: String? = nil) -> APIObjectReference {
     APIObjectReference(apiVersion, kind, namespace: namespace ?? self.namespace, name: name)
   }

@@ -1,14 +1,14 @@
 public import Base
 public import JSON
 
-/// The `services` member of a desired pod, from which the node creates the Service environment
-/// variables:
+/// The `services` member that the control plane adds to a pod for its node, which creates the
+/// Service environment variables from it:
 ///
 ///     {"web": ["10.96.0.7", [80, "TCP", "http"]], "*": true}
 ///
-/// Each Service has its address, and then the number, protocol and name of each port. The wildcard
-/// replaces the Services of a namespace that has many; the node adds them from `/network/`. It is
-/// inside the member because released dispatchers keep only the members that they know.
+/// Each Service has its address, and then the number, protocol and name of each port. If a
+/// namespace has many Services, `*` tells the node to read them from `/network/` instead. It is
+/// inside `services` because older control planes drop top-level members that they do not know.
 public enum ServiceLinks {
   public static let member = "services"
   public static let wildcard = "*"

@@ -38,8 +38,8 @@ public struct Kind: Sendable {
     storage = Storage(group, version, name, plural, isNamespaced, isCustom: false)
   }
 
-  /// Creates a kind that a CustomResourceDefinition defines. A store key contains no version, name
-  /// or definition, so the kind of a key lacks them; `APIResourceRegistry` has them.
+  /// Creates a custom kind. A kind that is parsed from a store key has no version, name or
+  /// definition; `APIResourceRegistry` provides them.
   public init(
     customGroup group: String, version: String = "", name: String = "", plural: String,
     isNamespaced: Bool, definition: (any KindDefinition)? = nil
@@ -74,7 +74,7 @@ public struct Kind: Sendable {
   public func isIdentical(to other: Kind) -> Bool { storage === other.storage }
 }
 
-/// Describes one version of a custom kind. The only conforming type is in the registry.
+/// One version of a custom kind. The only conforming type is `CustomKindVersion`.
 public protocol KindDefinition: AnyObject, Sendable {}
 
 /// Kinds that differ only in their version are equal, because they name the same stored objects.

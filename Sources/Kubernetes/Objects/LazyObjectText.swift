@@ -1,7 +1,7 @@
 import Base
 import JSON
 
-/// An object's JSON text, of which only the index fields have been read. It is parsed on first
+/// An object's JSON text, of which only `indexFields` has been read. The rest is parsed on first
 /// access and then cached, because parsing a list of ten thousand pods at once is expensive.
 final class LazyObjectText: Sendable {
   let indexFields: ObjectIndexFields
@@ -12,7 +12,7 @@ final class LazyObjectText: Sendable {
   private let parsed = LazyValue<ParsedObjectContent>()
 
   /// Returns nil if the text must be parsed immediately: `JSONMemberOffsets` does not support it,
-  /// it is too long for the parser, or it may have a different name than its key.
+  /// it exceeds the parser's size limit, or its `metadata.name` may not match its key.
   init?(
     _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {

@@ -7,7 +7,7 @@ public final class StoredObject: Sendable {
   /// `key.bytes`, which indexes compare often.
   public let keyBytes: Bytes
   public let createRevision: Int64
-  /// The revision of the last change. A write that depends on this state compares it.
+  /// The revision of the last change. Conditional writes compare against it.
   public let modRevision: Int64
   /// The ID of the key's lease, or 0 if it has none.
   public let lease: Int64
@@ -61,9 +61,9 @@ public final class StoredObject: Sendable {
   }
 
   public var meta: ObjectMeta { content.meta }
-  /// The decoded fields of a Pod, or of a node's report on one.
+  /// The decoded fields of a Pod, or of the pod status that a node has reported.
   public var pod: PodSummary? { content.pod }
-  /// The decoded fields of a Node, or of a node's report on itself.
+  /// The decoded fields of a Node, or of the status that a node has reported for itself.
   public var node: NodeSummary? { content.node }
 
   /// The object's UID, owners and node. Unlike `meta`, this never parses the entire text.

@@ -81,7 +81,7 @@ extension DeletedPod.Event {
     ]
   }
 
-  /// Reads the form of `json`, or a core/v1 Event. Returns nil for one without a time.
+  /// Parses an event as `json` writes it, or a core/v1 Event. Returns nil if it has no time.
   public init?(_ json: JSONValue) {
     let times = ["lastSeen", "lastTimestamp", "eventTime"].compactMap { json[time: $0] }
     guard let time = times.first else { return nil }

@@ -7,7 +7,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
   public let namespace: String
   /// The pod name. A query with a name returns full records, and any other returns summaries.
   public let name: String
-  /// Set by the API server for a user whose permission is granted within the namespace.
+  /// Restricts results to this namespace UID. Set for a user whose permission is namespace-scoped.
   public var namespaceUID = ""
   public let limit: Int
   private let uid: String
@@ -46,7 +46,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
     self.limit = limit
   }
 
-  /// Reads the query of `agentTarget`.
+  /// Parses the query string of a request to a node agent, as `agentTarget` writes it.
   public init(forAgent query: URLQuery) throws(ParameterError) {
     try self.init(namespace: query["namespace"] ?? "", name: query["name"] ?? "") { query[$0] }
     namespaceUID = query["namespaceUID"] ?? ""

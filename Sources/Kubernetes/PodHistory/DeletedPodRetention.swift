@@ -44,7 +44,7 @@ public struct DeletedPodRetention: Sendable {
     }
   }
 
-  /// Among namespaces of one size, the one with the oldest file counts as the largest.
+  /// The namespace that uses the most space. On a tie, it is the one with the oldest file.
   private var largestNamespace: String? {
     namespaces.max { left, right in
       (left.value.bytes, right.value.files[0].name) < (right.value.bytes, left.value.files[0].name)

@@ -2,7 +2,7 @@ public import Base
 import JSON
 public import Objects
 
-/// Collects a running pod's events and peak usage, which nothing else on its node retains.
+/// Collects a running pod's events and peak usage, so that they can be saved when it is deleted.
 public struct PodHistory: Equatable, Sendable {
   /// The events, most recently seen last.
   public private(set) var events: [DeletedPod.Event] = []

@@ -52,7 +52,7 @@ public enum Keelson {
       || daemons.contains { $0.name == arguments.first }
   }
 
-  /// Moves flags that kubectl's users write before the command, as in `-n team get pods`.
+  /// Moves global flags from before the command to after it, for input such as `-n team get pods`.
   private static func withCommandFirst(_ arguments: [String]) -> [String] {
     let movable = ["-n", "--namespace", "--kubeconfig", "--context", "--dir"]
     var rest = arguments[...]
@@ -62,8 +62,8 @@ public enum Keelson {
       rest = rest.dropFirst(word.contains(byte: "=") ? 1 : 2)
     }
     guard !rest.isEmpty else { return arguments }
-    // Insert them directly after the command's name, because later arguments may belong to another
-    // program.
+    // Insert the flags directly after the command's name, because later arguments may belong to
+    // another program.
     let depth = max(1, commands.resolve(rest).count)
     return Array(rest.prefix(depth)) + arguments[..<rest.startIndex] + rest.dropFirst(depth)
   }

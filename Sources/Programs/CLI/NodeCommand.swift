@@ -54,7 +54,7 @@ extension Command {
     return flags
   }
 
-  /// Waits for the active shutdown request, so that concurrent callers both see it complete.
+  /// Waits until the node's current shutdown has completed, even if another caller requested it.
   private static func waitForShutdown(
     _ files: NodeShutdownFiles, within timeMax: Duration, on loop: EventLoop
   ) async throws {

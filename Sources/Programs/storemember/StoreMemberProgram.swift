@@ -8,7 +8,7 @@ enum StoreMemberProgram {
     Machine.enableHardwareChecksums()
     let arguments = Array(CommandLine.arguments.dropFirst())
     let configuration = try EtcdOptions.parseConfiguration(arguments, environment: [:])
-    // No supervisor probes this program, so any unused signal will do.
+    // Nothing sends liveness probes to this program, so any unused signal can be used.
     let signal = Signal(number: 23)
     Machine.exit(StoreProcess.run(configuration, arguments: arguments, livenessSignal: signal))
   }

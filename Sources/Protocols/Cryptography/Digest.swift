@@ -1,7 +1,6 @@
 public import Base
 internal import COpenSSL
 
-/// Hash functions.
 public enum DigestAlgorithm: Sendable {
   /// A 16-byte hash for the `Content-MD5` header of S3. It must not be used for security.
   case md5

@@ -57,7 +57,7 @@ public struct TLSSettings: Hashable, Sendable {
   /// Whether the validity period of the peer's certificate is ignored. Used on the port that serves
   /// certificate renewal.
   public var ignoresDates = false
-  /// Whether a server ignores the `CertificateDenyList` of `trustedFile`, because it checks clients itself.
+  /// Whether a server skips the `CertificateDenyList`, because it checks clients itself.
   public var ignoresDenyList = false
   public var policy = TLSPolicy()
 

@@ -7,8 +7,7 @@ public enum TokenError: Error, Hashable, Sendable {
   /// The token is not three base64url parts, its header is not a JSON object, or it has unsupported
   /// critical parameters (RFC 7515 section 4.1.11).
   case malformed
-  /// The algorithm is not ES256. The payload is the algorithm named in the header, or empty if
-  /// there is none.
+  /// The algorithm is not ES256. The value is the header's algorithm, or empty if it has none.
   case unsupportedAlgorithm(String)
   /// The header names a key that is not trusted.
   case unknownKey(String)

@@ -45,7 +45,7 @@ extension JSONField {
   }
 
   private static func spellingHint(for word: String, among known: [String]) -> String {
-    // The search is quadratic, and the word is untrusted input.
+    // Truncate the word, because it is untrusted input and the search takes quadratic time.
     SpellingSuggester.nearest(to: String(word.prefix(100)), among: known).map {
       "did you mean \($0)?"
     }

@@ -67,7 +67,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
     return Failure(path: path, expected: description)
   }
 
-  /// Converts the value, and throws `expected(description)` if the conversion returns nil.
+  /// Converts the value, and throws `expectationError(description)` if `convert` returns nil.
   @inlinable public func convertValue<Value>(
     _ description: @autoclosure () -> String, _ convert: (JSONValue) -> Value?
   ) throws(Failure) -> Value {

@@ -56,7 +56,7 @@ extension JSONObject {
   }
 
   public func contains(_ name: String) -> Bool {
-    // Compact text has exactly one encoding for each name.
+    // In compact text a name has only one encoding, so a text search can rule it out.
     if let text = compactText, !text.contains(Bytes(JSONValue.string(name).text())) { return false }
     return self[name] != nil
   }
@@ -85,7 +85,7 @@ extension JSONValue {
       let members = object.members
       guard depthMax > 0, members.count <= JSONMemberOffsets.membersMax else { return false }
       for index in members.indices {
-        // `JSONObject(distinct:)` does not check for duplicates.
+        // Check for duplicate names, because `JSONObject(distinct:)` does not.
         for other in 0..<index where members[other].name.hasSameBytes(of: members[index].name) {
           return false
         }

@@ -9,7 +9,7 @@ final class CharacterClass: Sendable {
     var category: String?
     var isNegated = false
 
-    /// Returns whether the part matches a character, given all its case variants. Case folding is
+    /// Returns whether the item matches a character, given all its case variants. Case folding is
     /// applied before negation, so that `(?i)\W` matches no letter.
     fileprivate func contains(anyOf scalars: [UInt32]) -> Bool {
       isNegated

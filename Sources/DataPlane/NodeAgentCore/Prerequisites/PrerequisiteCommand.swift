@@ -31,7 +31,7 @@ public enum HostOperation: Hashable, Sendable {
 
   public enum Outcome: Hashable, Sendable {
     case done
-    /// The volumes are written, and change signals were sent or failed.
+    /// The volume files were updated. The values are the results of signaling the containers.
     case signalled([VolumeChangeSignal.DeliveryResult])
     case sandbox(Sandbox)
     case addresses([String])

@@ -1,6 +1,6 @@
 import Base
 
-/// One automatically renewed token of a pod. It is not saved, so each new agent requests it again.
+/// A pod's auto-renewed service account token. It is not saved, so a restarted agent requests it.
 struct TokenPrerequisite: Sendable {
   /// The newest token. It is kept while a renewal fails.
   private(set) var text: String?

@@ -28,8 +28,8 @@ extension AgentCore {
     _ available: [PressureSignal: AvailableResource], _ context: inout StepContext
   ) {
     updatePressure(available, &context)
-    // Before `start`, the agent knows no pods, so a scan would find none to evict and would only
-    // delay the next scan.
+    // Before the `start` event, the agent knows no pods. A usage scan would find none to evict, and
+    // would only delay the next scan.
     guard initialSync != nil else { return }
     for threshold in pressureTracker.metThresholds
     where !isAwaitingEviction(threshold, now: context.now) {
@@ -80,8 +80,8 @@ extension AgentCore {
     queueNodeReport(&context)
   }
 
-  /// Whether to wait for a terminating pod, which may relieve the pressure. A hard threshold does
-  /// not wait for a pod with a longer grace period.
+  /// Whether to delay eviction because a terminating pod may relieve the pressure. A hard threshold
+  /// does not wait for a pod whose grace period is longer than the threshold allows.
   private func isAwaitingEviction(_ threshold: MetEvictionThreshold, now: Instant) -> Bool {
     pods.values.contains { $0.isTerminatingSoon(now: now) && !$0.isEvictable(for: threshold) }
   }

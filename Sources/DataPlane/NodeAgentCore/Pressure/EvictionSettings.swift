@@ -5,13 +5,13 @@ import Objects
 public struct EvictionSettings: Equatable, Sendable {
   /// Below these amounts, pods are evicted immediately.
   public var hard: [PressureSignal: EvictionThreshold] = [:]
-  /// Below these amounts pods are evicted once the signal's `softPeriods` has passed.
+  /// Below these amounts, pods are evicted after the signal's grace period in `softPeriods`.
   public var soft: [PressureSignal: EvictionThreshold] = [:]
   public var softPeriods: [PressureSignal: Duration] = [:]
   /// A crossed threshold stays crossed until this much more is available.
   public var minimumReclaim: [PressureSignal: EvictionThreshold] = [:]
   public var podGraceSecondsMax = 0
-  /// A pressure condition stays set for this long after its cause, so that it does not flap.
+  /// How long a pressure condition stays set after the pressure ends, so that it does not flap.
   public var transitionPeriod = Duration.seconds(300)
 
   public init() {}

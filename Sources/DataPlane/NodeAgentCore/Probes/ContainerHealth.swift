@@ -8,10 +8,10 @@ import Base
 ///                                             \----------------> liveness --> failing
 ///
 /// Kubernetes treats a container without a readiness probe as ready as soon as it runs, so one that
-/// crashes immediately is briefly ready each time. Here it is ready once its program has run for
-/// `stableAfter` and is sleeping, or after one second if it never sleeps. A completely idle
-/// container is ready without that delay. A container that exited soon after its last start must
-/// first run for longer than it did then. Kubernetes' rule applies only to `kubectl run -i`.
+/// crashes immediately is briefly ready each time. Here it must first be stable: its program is
+/// idle, or has run for `stableAfter` and is sleeping, or has run for one second. A container that
+/// exited soon after its last start must also run for longer than it did then. Only the containers
+/// of `kubectl run -i` follow the Kubernetes rule.
 struct ContainerHealth: Equatable, Sendable {
   let attempt: Int
   let process: ProcessIdentity
@@ -83,7 +83,7 @@ struct ContainerHealth: Equatable, Sendable {
     liveness = traits.liveness.map {
       ProbeState($0, startedAt: executingSince, waitsOnePeriod: true)
     }
-    // Probes and hooks must not start before the program does.
+    // Skip the stability check only without probes and hooks, which must wait for the program.
     if traits.isAwaitedByClient, postStart == .absent, (startup ?? readiness ?? liveness) == nil {
       (stage, nextInspection) = (.stable, nil)
     }
@@ -144,7 +144,7 @@ struct ContainerHealth: Equatable, Sendable {
   var hasReadinessResult: Bool { readiness?.result != nil }
 
   /// Whether the container has neither become stable nor exited yet. Its state is about to change,
-  /// so reporting it can wait.
+  /// so the pod's status report can be delayed.
   var isSettling: Bool {
     switch stage {
     case .unknown, .paused, .executing: true

@@ -20,7 +20,7 @@ struct PodHealth: Sendable {
     var isTerminating = false
   }
 
-  /// Returns the names of the newly running containers.
+  /// Updates the containers from the observed state, and returns the names of newly running ones.
   mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: ClockReading)
     -> [String]
   {
@@ -79,7 +79,7 @@ struct PodHealth: Sendable {
 
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
 
-  /// Returns the calls that are due, and marks them as started.
+  /// Returns the probes and hooks that are due, and marks them as started.
   mutating func startDueCalls(of target: ProbedPod, now: Instant) -> [ProbeOrHookCall] {
     containers.keys.sorted().flatMap { name in
       containers[name]?.isTerminating =
@@ -121,7 +121,7 @@ struct PodHealth: Sendable {
       purpose: purpose, action: action, address: target.address, timeout: .seconds(seconds))
   }
 
-  /// Returns an event for a failure that users should see.
+  /// Handles a probe or hook result. Returns an event if users should see the failure.
   mutating func handleResult(_ call: ProbeOrHookCall, _ outcome: ProbeOrHookResult, now: Instant)
     -> EventMessage?
   {
@@ -167,7 +167,7 @@ struct PodHealth: Sendable {
 
   var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
-  /// Restores the probe results of an earlier agent process from its report.
+  /// Restores the probe results from the pod status that the previous agent process reported.
   mutating func restoreProbeResults(_ report: Bytes, observedState: ObservedPodState?)
     throws(JSONError)
   {

@@ -18,7 +18,7 @@ struct ProbeState: Equatable, Sendable {
   /// The period for a probe that has not succeeded yet, so that a fast start is detected quickly.
   private static let initialRetryPeriod = Duration.seconds(1)
 
-  /// `waitsOnePeriod` delays the first probe by a period, as its failure might stop the container.
+  /// `waitsOnePeriod` delays the first probe by a period, as a failure may stop the container.
   init(_ probe: Probe, startedAt: Instant, waitsOnePeriod: Bool = false) {
     self.probe = probe
     let minimumDelay = waitsOnePeriod ? probe.periodSeconds : 0
@@ -41,8 +41,8 @@ struct ProbeState: Equatable, Sendable {
   mutating func handleResult(_ outcome: ProbeOrHookResult, retriesQuickly: Bool, now: Instant) {
     let period = Duration.seconds(probe.periodSeconds)
     if case .errored = outcome {
-      // An error counts as neither outcome. Pods whose probe command is missing from their image
-      // run under the kubelet, and must not restart forever here.
+      // An error is neither a success nor a failure. The kubelet keeps running a pod whose probe
+      // command is missing from its image, so such a pod must not restart forever here.
       due = now + period
       return
     }

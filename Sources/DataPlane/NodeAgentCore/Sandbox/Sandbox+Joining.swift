@@ -12,7 +12,7 @@ extension Sandbox {
       case .ipc: owner.ipc == nil
       case .pid: owner.processes == .host
       }
-    // Pod Security admission must see every use of the host's namespaces in the pod's spec.
+    // Never join a host namespace through another pod, which would bypass Pod Security admission.
     guard !belongsToHost, users == nil, owner.users == nil else {
       throw HostOperationError(
         "cannot join the \(kind.rawValue) namespace: it belongs to the host, "

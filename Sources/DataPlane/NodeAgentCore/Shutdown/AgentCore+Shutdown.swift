@@ -5,12 +5,12 @@ import Base
 ///     requested --> not ready, admits no pods --> regular pods stop --> critical pods stop
 ///               --> stopped --the store has every report--> reported
 ///
-/// A failed pod's state is on disk, so a restarted agent continues from there. A preserved pod is
-/// suspended only in memory, so its containers restart when the request is removed.
+/// Pods are marked as failed on disk, so a restarted agent continues the shutdown. With
+/// `preservesPods`, they are suspended only in memory, and restart when the request is removed.
 extension AgentCore {
   struct ShutdownState {
     let request: NodeShutdownRequest
-    /// Critical pods wait for the others until this time; nil once they no longer wait.
+    /// The time until which critical pods wait for regular pods to stop; nil after that wait.
     var criticalDue: Instant?
     var progress: NodeShutdownRequest.Progress?
   }

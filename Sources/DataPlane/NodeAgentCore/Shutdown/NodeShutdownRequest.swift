@@ -12,7 +12,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   /// Whether the pods' containers start again after the shutdown, as for `keelson down`. Otherwise
   /// the pods fail, as with the kubelet.
   public var preservesPods = false
-  /// Whether the pods first leave their Services, which is useless if no other node keeps running.
+  /// Whether pods leave their Services before they stop. Useful only if other nodes keep running.
   public var drains = true
 
   public enum Progress: String, Sendable {
@@ -32,7 +32,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
     self.criticalGraceSeconds = criticalGraceSeconds
   }
 
-  /// After this time, critical pods no longer wait for the regular ones.
+  /// The longest time for which critical pods wait for the regular pods to stop.
   var regularPodsTimeMax: Duration { Self.maxDuration(graceSeconds: graceSeconds) }
 
   /// All pods should have stopped within this time.
@@ -59,8 +59,8 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   // MARK: - File encoding
 
   private static let format = "keelson.node-shutdown/1"
-  /// A separate format, because an agent that cannot preserve pods must ignore the request instead
-  /// of failing them.
+  /// The format of a request with `preservesPods`. It is separate so that an older agent ignores
+  /// the request instead of failing the pods.
   private static let preservingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {

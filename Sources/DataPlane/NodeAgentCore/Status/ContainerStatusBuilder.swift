@@ -19,8 +19,8 @@ struct ContainerStatusBuilder {
     var waiting = waiting
     if case .exited(let exit)? = input.observedState?[name]?.state, !isTerminating, !isPodFinished {
       let rules = pod.restartRules(of: name)
-      // The desired state is missing if its file was corrupted. The restart rules then decide,
-      // because a terminal phase that was reported by mistake could not be reverted.
+      // The desired state is nil if its file was corrupted. Use the restart rules then, because a
+      // terminal pod phase that is reported by mistake cannot be reverted.
       restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.shouldRestart(after: exit)
       let delay = backoff.restartDelay(
         restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
@@ -46,8 +46,8 @@ struct ContainerStatusBuilder {
     if let oci = desired?.spec.oci {
       if status.isRunning { status.image = oci.imageName }
       status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
-      // `keelson compose` creates claims for the reported paths. `/` is always included, to show
-      // that the node has responded.
+      // Report the image's `VOLUME` paths, for which `keelson compose` creates PVCs. `/` is always
+      // included, so that an image without volumes differs from a missing report.
       if let request = desired?.spec.environment.first(where: {
         $0.name == DockerCompatibility.inspectVariable
       }) {

@@ -26,7 +26,7 @@ public struct NodeReport: Hashable, Sendable {
   public var isolation: IsolationSupport
   /// The port of the kubelet API; nil if the agent does not serve it.
   public var port: Int?
-  /// The node's pod CIDRs, IPv4 first; empty if they should not be routed.
+  /// The node's pod CIDRs, IPv4 first; empty if other nodes should not add routes to them.
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
   public var devices: [String: DeviceCount] = [:]
@@ -35,7 +35,7 @@ public struct NodeReport: Hashable, Sendable {
   /// The size of the largest local volume whose space can be reserved; nil if it is not known.
   public var reservableBytes: Int64?
   public var enforcesPolicies = false
-  /// Whether the agent has seen its Node, in which case the control plane must not recreate it.
+  /// Whether the agent has seen its Node object. If so, a deleted Node must not be recreated.
   public var isRegistered = false
 
   /// The capacity of a node minus its reservations.
@@ -135,7 +135,7 @@ public struct NodeReport: Hashable, Sendable {
     ]
   }
 
-  /// Nil on a node that has no volumes, such as a hollow one.
+  /// The report's `storage` member. Nil on a node without local volumes, such as a hollow node.
   private var storage: JSONValue? {
     guard let bytes = reservableBytes else { return nil }
     // Round down to four significant bits, so that the report rarely changes.

@@ -33,7 +33,7 @@ struct PodConditions {
       initialized.message =
         "containers with incomplete status: [\(uninitialized.joined(separator: " "))]"
     }
-    // Host processes have no sandbox, so their condition is true from first start to last exit.
+    // A pod of host processes has no sandbox, so it counts as having one once it has started.
     let hasSandbox = startTime != nil || input.desiredState?.sandbox != nil
     let isTerminal = phase == .succeeded || phase == .failed
     let readyToStart = PodStatus.Condition(

@@ -36,7 +36,7 @@ public struct PodStatus: Equatable, Sendable {
     public var image = ""
     /// The image name with digest; empty until it is known, and for a host process.
     public var imageID = ""
-    /// The image's root and `VOLUME` paths, reported only if the container requests them.
+    /// `/` and the image's `VOLUME` paths. Set only with `DockerCompatibility.inspectVariable`.
     var imagePaths: [String] = []
     var imageHealthCheck = ""
     /// The resources that the node has allocated, and those that are applied.

@@ -7,7 +7,7 @@ public struct PodStatusReport: Equatable, Sendable {
   public var uid: String
   public var name: String
   public var namespace: String
-  /// The mod revision of the desired pod that this status reflects, or 0 if it is unknown.
+  /// The mod revision of the pod's key under `desired/` that this status reflects; 0 if unknown.
   public var desiredRevision: Int64
   public var status: PodStatus
   /// The metadata and spec of a static pod that should run, from which its mirror pod is created.

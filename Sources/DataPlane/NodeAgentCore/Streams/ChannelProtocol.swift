@@ -4,8 +4,8 @@ import HTTP
 /// One of the protocols with which Kubernetes clients multiplex streams over one connection.
 struct ChannelProtocol: Hashable, Sendable {
   let transport: Transport
-  /// The version of `channel.k8s.io`: 3 added SPDY's terminal size stream, 4 the exit code, and 5
-  /// the end of input over WebSocket.
+  /// The version of `channel.k8s.io`. Version 3 added the terminal size stream to SPDY, version 4
+  /// the exit code, and version 5 the closing of stdin over WebSocket.
   let version: Int
 
   enum Transport: Hashable {
@@ -16,7 +16,7 @@ struct ChannelProtocol: Hashable, Sendable {
     case spdy
     case tunnelledSPDY
 
-    /// Whether the client opens its streams. Otherwise they have fixed numbers from the start.
+    /// Whether the client opens each stream explicitly. Otherwise, streams have fixed numbers.
     var opensStreams: Bool { self == .spdy || self == .tunnelledSPDY }
   }
 

@@ -6,7 +6,7 @@ enum CommandOutcome {
   case exited(code: Int32)
   case failed(String)
 
-  /// Returns a Status from version 4 on. Older clients get a message, or nothing on success.
+  /// Returns a Status in protocol version 4 and later, and otherwise the error message, if any.
   func encoded(version: Int) -> Bytes? {
     version >= 4 ? Bytes(status.text()) : status["message"]?.string.map { Bytes($0) }
   }

@@ -56,7 +56,7 @@ public struct StreamSession: Sendable {
     }
   }
 
-  /// The WebSocket handshake needs `sha1`.
+  /// Negotiates the protocol from the request headers. `sha1` is for the WebSocket handshake.
   public init(
     _ purpose: StreamOperation, fields: HeaderFields, sha1: (Bytes) -> Bytes
   ) throws(AgentHTTPError) {

@@ -19,7 +19,7 @@ public struct DesiredPodState: Hashable, Sendable {
   public var admittedAt: WallTime?
   /// The total resources of all containers. They may change while the containers run.
   public var resources = PodResources()
-  /// See `Pod.oomOverride`.
+  /// The QoS class for OOM scores, if it differs from that of `resources`; see `Pod.oomOverride`.
   var oomOverride: PodResources.QoSClass?
   /// The limit on the pod's processes and threads, applied when a container starts.
   public var pidsMax: Int64?
@@ -69,8 +69,8 @@ public struct DesiredContainerState: Hashable, Sendable {
   /// A request to send SIGTERM now and SIGKILL after the grace period, or only SIGKILL if it is 0.
   public struct StopRequest: Hashable, Sendable {
     public var graceMilliseconds: Int64
-    /// The generation that first requested the stop. An observed state of this generation or later
-    /// reflects it.
+    /// The generation of the desired state that first requested the stop. The supervisor has
+    /// processed the request once the observed state has reached this generation.
     public var generation: Int64
     /// Whether a probe failed. The restart policy then decides about a restart, as after any exit.
     public var isProbeFailure: Bool

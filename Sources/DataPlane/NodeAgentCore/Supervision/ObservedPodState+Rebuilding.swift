@@ -4,8 +4,8 @@ extension ObservedPodState {
   /// Rebuilds a lost observed state. Every desired attempt may have started, so each counts as
   /// exited with an unknown status, and the restart policy decides what follows.
   ///
-  /// `lastExit` returns a container's last recorded exit. That is known to belong to the desired
-  /// attempt only if the pod has finished.
+  /// `lastExit` returns a container's last saved exit status. It is used only if the pod has
+  /// finished, because it might otherwise belong to an earlier attempt.
   public init(
     rebuiltFrom desiredState: DesiredPodState?, at now: WallTime,
     lastExit: (String) -> ProcessExitStatus?

@@ -111,7 +111,7 @@ extension DesiredContainerState {
       if stop.isProbeFailure { members["failure"] = true }
       object["stop"] = .object(members)
     }
-    // A release without container support finds no `arguments`, and so runs nothing on the host.
+    // OCI containers use another key, so that an older release cannot run them as host processes.
     object[spec.oci == nil ? "arguments" : "command"] = .strings(spec.arguments)
     object["oci"] = spec.oci?.json
     object["environment"] = .array(

@@ -31,7 +31,7 @@ extension PodSupervisorCore {
     /// is that of its process in the observed state, if any.
     case cleanUp(name: String, ProcessIdentity?)
     case resize(PodResources, containers: [String: ContainerResources])
-    /// Deliver a `tick` no later than this time. Each call of `step` repeats the request.
+    /// Deliver a `tick` event no later than this time. Every update emits this effect again.
     case wake(at: Instant)
     /// Exit, because nothing is running and nothing more is expected.
     case exit

@@ -21,10 +21,10 @@ public struct PodSupervisorCore: Core, Sendable {
   /// The containers to unpause once the observed state has been saved.
   private var pendingUnpause: [String] = []
   private var resizer = PodResizer()
-  /// Overrides the desired state once the node shuts down.
+  /// The stop request for all containers during a node shutdown. It overrides the desired state.
   private var shutdown: DesiredContainerState.StopRequest?
 
-  /// The part of a running container's state that is lost with its supervisor.
+  /// The state of a running container that is kept only in the supervisor's memory.
   private struct RunningState: Sendable {
     var startedAt: Instant
     var wasSentStopSignal = false
@@ -45,10 +45,10 @@ public struct PodSupervisorCore: Core, Sendable {
       if let due = resizer.planResize(desiredState, observedState, now: moment.instant) {
         effects.append(due)
       }
-      // A spawned process is still paused, so the spawn need not wait for the save.
+      // A new process starts paused, so it can be spawned before the observed state is saved.
       spawnDesiredContainers(desiredState, into: &effects)
     }
-    // A pod's first generation is saved together with the result of its first spawn.
+    // Delay a new pod's first save until its first spawn has finished, to write only once.
     let awaitsFirstSpawn = observedState.containers.isEmpty && !starting.isEmpty
     if observedState != saved, !awaitsFirstSpawn { effects.append(.save) }
     for name in pendingUnpause where runningContainers[name] != nil {
@@ -155,8 +155,8 @@ public struct PodSupervisorCore: Core, Sendable {
     }
   }
 
-  /// Cancels the spawns that are no longer desired. Once the observed generation covers a stop, the
-  /// agent assumes that the attempt never starts.
+  /// Cancels the spawns that are no longer desired. Once the observed state reaches the generation
+  /// of a stop request, the agent assumes that the attempt will never start.
   private mutating func cancelSpawns(into effects: inout [Effect]) {
     for spawning in starting {
       let desired = desiredState?[spawning.spec.name]

@@ -4,7 +4,7 @@ public import Objects
 /// Computes usage from counter samples. The CPU rate is measured between the newest sample and one
 /// that is at least five seconds older.
 public struct UsageMeter: Sendable {
-  /// The samples, oldest first. Only the first can be older than the last by `windowMin` or more.
+  /// The samples, oldest first. At most one is `windowMin` or more older than the newest.
   private var samples: [UsageSample] = []
 
   private static let windowMin = Duration.seconds(5)
@@ -36,7 +36,8 @@ public struct UsageMeter: Sendable {
       })
   }
 
-  /// Returns nil while a container is too new, as a partial sum would be mistaken for the pod's.
+  /// Returns a pod's usage, or nil while one of its containers is too new to measure. A partial sum
+  /// would be mistaken for the pod's total.
   private static func usage(
     of uid: String, _ containers: [RunningContainer], from old: UsageSample, to new: UsageSample
   ) -> PodUsage? {

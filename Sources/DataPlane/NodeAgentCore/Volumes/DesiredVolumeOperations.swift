@@ -22,7 +22,7 @@ struct DesiredVolumeOperations: Sendable {
 
   private struct TrackedOperation {
     let operation: DesiredVolumeState
-    /// The revision of the operation; 0 for the release of a volume that is no longer desired.
+    /// The store revision of the desired state; 0 when releasing a volume that has none.
     let revision: Int64
     var retries = RetryState()
   }

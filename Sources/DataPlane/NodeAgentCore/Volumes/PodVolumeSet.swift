@@ -198,8 +198,8 @@ struct PodVolumeSet: Equatable, Sendable {
     var contents = VolumeContents(group: group)
     contents.signals = signals
     for volume in volumes {
-      // A refresh skips host paths, because a host socket may be missing briefly, and a directory
-      // must not be created in its place.
+      // Skip hostPath volumes when updating mounted volumes. A socket on the host may be missing
+      // briefly, and a directory must not be created in its place.
       if isRefresh, case .fixed(.host) = volume.source { continue }
       do throws(PodError) {
         contents.volumes.append(.init(volume.name, try backing(volume)))

@@ -13,7 +13,7 @@ public struct VolumeChangeSignal: Hashable, Sendable {
   /// The pod's annotation: `SIGHUP` for all containers, or `web=SIGHUP,logs=SIGUSR1`.
   public static let annotation = "keelson.dev/signal-on-change"
 
-  /// The result of a signal that was due, or that can never be sent.
+  /// The result of an attempt to send the signal. An invalid signal always fails.
   public enum DeliveryResult: Hashable, Sendable {
     case sent(VolumeChangeSignal)
     case failed(VolumeChangeSignal, cause: String)

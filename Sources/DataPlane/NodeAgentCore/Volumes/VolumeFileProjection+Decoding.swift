@@ -2,7 +2,7 @@ import JSON
 import Objects
 
 extension VolumeFileProjection {
-  /// Reads the member `kind` of a volume. `spec` is the pod's.
+  /// Parses a volume source whose type is `kind`, such as `configMap`. `spec` is the pod's spec.
   static func parseProjections(
     of source: PodReader, kind: String, spec: PodReader, pod: PodIdentity
   ) throws(PodError) -> [VolumeFileProjection] {
@@ -64,7 +64,7 @@ private struct ProjectionDecoder {
       pod: pod, account: try spec["serviceAccountName"].optionalText() ?? "default",
       audience: try source["audience"].optionalText() ?? "", expirationSeconds: seconds)
     var fileInfo = try readFileInfo(source)
-    // If the token's reader is known, no other user may read it (KEP-2451).
+    // If the pod has one user or an `fsGroup`, hide the token from other users (KEP-2451).
     let user = try commonRunAsUser()
     if user != nil || spec["securityContext"]["fsGroup"].isPresent {
       fileInfo.mode = 0o600

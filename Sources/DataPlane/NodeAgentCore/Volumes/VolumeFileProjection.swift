@@ -53,7 +53,7 @@ enum VolumeFileProjection: Hashable, Sendable {
 }
 
 extension VolumeFileProjection.ConfigMapOrSecretSource {
-  /// `values` is nil if the object does not exist.
+  /// Returns the files for the entries of a ConfigMap or Secret. `values` is nil if it is missing.
   fileprivate func projectedFiles(
     _ values: [String: Bytes]?
   ) throws(PodError) -> [(VolumeFileProjection.FileInfo, Bytes)] {

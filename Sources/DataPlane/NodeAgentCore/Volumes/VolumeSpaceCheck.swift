@@ -14,6 +14,6 @@ public struct VolumeSpaceCheck: Sendable {
     max(0, min(availableBytes / 2, availableBytes - min(totalBytes / 10, 1 << 30)))
   }
 
-  /// Whether the disk could fill up before cached writes have reached it.
+  /// Whether so little space is free that writes still in the page cache might not fit on the disk.
   public var isLow: Bool { availableBytes < 8 << 30 }
 }

@@ -14,7 +14,7 @@ public final class BGPSpeaker {
   private let worker: WorkerPool
   private var bird: BIRDProcess
   private var routes: AdvertisedRoutes
-  /// Nil until the kernel has the first Service rules.
+  /// The configuration that BIRD should have. Nil until the first Service rules are in the kernel.
   private var desired: BIRDConfiguration?
   private var isBusy = false
   private var isClosed = false
@@ -26,7 +26,7 @@ public final class BGPSpeaker {
     settings = proxy.bgp
     nodeAddresses = proxy.networks.map(\.nodeAddress)
     self.loop = loop
-    // With WireGuard, nodes drop unencrypted packets for pod IPs.
+    // Do not advertise pod CIDRs with WireGuard, because nodes drop unencrypted packets for pods.
     routes = AdvertisedRoutes(
       node: proxy.node, networks: proxy.networks, includesPods: proxy.overlay != .wireguard)
     bird = try BIRDProcess()
@@ -39,7 +39,7 @@ public final class BGPSpeaker {
 
   func apply(_ batch: NetworkChangeBatch) { routes.apply(batch) }
 
-  /// Call this after the kernel has the rules for the routes.
+  /// Advertises the current routes. Call it after the matching Service rules are in the kernel.
   func advertiseRoutes() {
     let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
     guard next != desired else { return }

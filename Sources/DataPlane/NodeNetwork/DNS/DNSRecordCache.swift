@@ -50,7 +50,7 @@ final class DNSRecordCache {
     if case .saved = phase { writeIfOutdated() }
   }
 
-  /// Runs the loop until the last changes are written.
+  /// Writes the remaining changes, and runs the event loop until they are on disk.
   func close() {
     finishWriting()
     writeIfOutdated()

@@ -1,7 +1,7 @@
 import EventLoop
 import Linux
 
-/// The network from which upstream servers are queried.
+/// Opens sockets in the network namespace from which upstream DNS servers are queried.
 ///
 /// A node that runs in a network namespace cannot reach a resolver on the host's loopback. A worker
 /// thread therefore stays in the host's namespace and opens the sockets, which needs no privileges

@@ -22,7 +22,7 @@ struct HAProxyDriver: Sendable {
     let pid: Int32
     let table: RouteTable
     var endpoints: BackendEndpoints
-    /// The invalid patterns, by record. Nil until haproxy has listed them.
+    /// The invalid path patterns, by `IngressRecord` name. Nil until haproxy has been asked.
     var patternFaults: [String: [IngressProblem]]?
   }
 
@@ -56,7 +56,7 @@ struct HAProxyDriver: Sendable {
     }
   }
 
-  /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
+  /// Reloads haproxy if the routes have changed. Skips Gateway listeners whose port is in use.
   private mutating func applyRoutes(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
     -> [String: [IngressProblem]]
   {

@@ -22,7 +22,7 @@ public final class IngressServer {
   private var certificates = ServedCertificateChecker()
   private var backends = BackendHealthChecker()
   private var backendCheckTimer: LoopTimer?
-  /// The most recently requested records, and the faults from the last successful update.
+  /// The latest Ingress records, and the problems that the last successful update found in them.
   private var records: [String: IngressRecord] = [:]
   private var faults: [String: [IngressProblem]] = [:]
   /// The health check timer, which runs only while the node has Ingresses.
@@ -31,8 +31,7 @@ public final class IngressServer {
 
   private static let checkInterval = Duration.seconds(10)
 
-  /// `onRevisionApplied` is called with the revision up to which haproxy has dropped removed
-  /// endpoints.
+  /// `onRevisionApplied` receives the store revision up to which haproxy's endpoints are in sync.
   public init(
     node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
     onRevisionApplied: @escaping (Int64) -> Void
@@ -47,8 +46,8 @@ public final class IngressServer {
     passwords = PasswordCheckServer(at: haproxy.filePath(HAProxyFiles.proxySocket), loop: loop) {
       host.enqueue(.overloaded(record: $0, $1))
     }
-    // Start the password server now, because the haproxy of an earlier proxy needs it even while
-    // the store is unavailable.
+    // Start the basic auth password server now. An haproxy that the previous proxy process started
+    // needs it even while the store is unavailable.
     startPasswordServer()
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.enqueue(.start)

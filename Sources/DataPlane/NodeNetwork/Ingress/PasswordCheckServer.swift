@@ -5,10 +5,11 @@ import Linux
 import NetworkModel
 import NodeNetworkCore
 
-/// Checks passwords for haproxy's script, on a thread of its own. Each connection has one line:
+/// Checks basic auth passwords for haproxy's Lua script, on a separate thread. Each connection
+/// sends one line, in which RECORD is the name of an `IngressRecord`:
 ///
 ///     RECORD HASH HEX-PASSWORD    the response is `match`, `mismatch` or `busy`
-///     RECORD                      reports that the record's patterns have exceeded their budget
+///     RECORD                      reports that matching its path patterns is too expensive
 final class PasswordCheckServer {
   private let loop: EventLoop
   private let path: String
@@ -17,7 +18,7 @@ final class PasswordCheckServer {
   private var worker: WorkerPool?
   private var queue = PasswordQueue<TCPConnection>()
 
-  /// `onOverload` receives the name of a record whose requests were refused, and the reason.
+  /// `onOverload` receives the name of an `IngressRecord` whose requests were refused, and why.
   init(at path: String, loop: EventLoop, onOverload: @escaping (String, IngressProblem) -> Void) {
     (self.path, self.loop, self.onOverload) = (path, loop, onOverload)
   }
@@ -32,7 +33,7 @@ final class PasswordCheckServer {
     listener = try TCPListener(Socket.listen(atPath: path), at: .anyV4, loop: loop) {
       [weak self, loop] socket, peer in
       let reader = LineReader { self?.handleRequestLine($0, from: $1) }
-      // The script repeats a request whose connection fails.
+      // Ignore errors, because haproxy's Lua script retries a request whose connection fails.
       _ = try? TCPConnection(socket, peer: peer, loop: loop, delegate: reader)
     }
     // The socket can be world-writable, because only root and haproxy, which is chrooted to the

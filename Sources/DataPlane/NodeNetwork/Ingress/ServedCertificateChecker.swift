@@ -9,8 +9,8 @@ struct ServedCertificateChecker {
   private static let warningMillisecondsMax: Int64 = 14 * 86_400_000
 
   /// Returns the certificate problems. A certificate is reported as expiring in the last sixth of
-  /// its lifetime, at most two weeks ahead. ACME renews it earlier. `faults` explains why
-  /// certificates were not loaded.
+  /// its lifetime, but at most two weeks before it expires; ACME would have renewed it by then.
+  /// `faults` has the reasons why certificates were not loaded.
   mutating func problems(
     of records: [String: IngressRecord], faults: [String: [IngressProblem]], at now: WallTime
   ) -> [OperationalProblem] {

@@ -67,8 +67,8 @@ final class AnnouncerRunner {
     _ = loop.schedule(after: Self.retryDelay) { [weak self] in self?.readLinks() }
   }
 
-  /// Reports no links, so that this node's addresses are assigned to other nodes, and retries
-  /// later.
+  /// Tells the announcer that the host has no interfaces, so that this node's load balancer IPs
+  /// move to other nodes. Retries later.
   private func withdrawAnnouncements(after error: Errno) {
     logger.error(
       "cannot announce load balancer IPs from this node: failed to open a socket; retrying",

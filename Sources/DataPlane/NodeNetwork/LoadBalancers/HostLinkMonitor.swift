@@ -13,8 +13,7 @@ final class HostLinkMonitor: EventSource {
   /// `RTNLGRP_LINK`, `RTNLGRP_IPV4_IFADDR` and `RTNLGRP_IPV6_IFADDR`.
   private static let groups: [UInt32] = [1, 5, 9]
 
-  /// The loop retains the source until `close`. Call `readLinks` afterwards, so that no change is
-  /// missed.
+  /// Starts monitoring until `close`. Call `readLinks` after this, so that no change is missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(Errno) {
     (self.loop, self.onChange) = (loop, onChange)
     notifications = try NetlinkSocket(.route)
@@ -22,7 +21,7 @@ final class HostLinkMonitor: EventSource {
     try loop.register(notifications.rawValue, .readable, self)
   }
 
-  /// Returns the host's networks that have Ethernet neighbors.
+  /// Returns the subnets of the host's Ethernet interfaces that are up and can have neighbors.
   static func readLinks() throws(Errno) -> [LoadBalancerAnnouncer.Link] {
     var kernel = try NetlinkSocket(.route)
     var links: [LoadBalancerAnnouncer.Link] = []

@@ -4,8 +4,8 @@ import NetworkModel
 public import NodeNetworkCore
 public import StoreClient
 
-/// The node component of load balancers. It runs alongside the proxy and uses the proxy's records.
-/// It creates no socket, timer or key until a Service needs one. All methods must be called on the
+/// The part of LoadBalancer Services that runs on each node, in the proxy process. It creates no
+/// socket, timer or store key until a Service needs one. All methods must be called on the event
 /// loop's thread.
 public final class LoadBalancerNodeComponent {
   private let node: String
@@ -36,7 +36,7 @@ public final class LoadBalancerNodeComponent {
     updateAnnouncer()
   }
 
-  /// Call this after the kernel has the proxy's rules. Traffic that arrived earlier would be lost.
+  /// Allows announcing IPs. Call it once the Service rules are in the kernel, or traffic is lost.
   public func startAnnouncing() {
     guard !mayAnnounce else { return }
     mayAnnounce = true

@@ -4,7 +4,7 @@ import Linux
 public import NodeNetworkCore
 public import StoreClient
 
-/// Delivers the network records to a proxy or a name server: first the full list, then each change.
+/// Delivers Services, endpoints and nodes to a proxy or DNS server: first all, then each change.
 ///
 /// All methods must be called on the loop's thread.
 public final class NetworkRecordSource {
@@ -21,7 +21,7 @@ public final class NetworkRecordSource {
     public let description: String
   }
 
-  /// `deliver` is never called before this returns.
+  /// Starts watching `origin`. `deliver` is never called before the initializer returns.
   public init(
     _ origin: Origin, loop: EventLoop, logger: Logger,
     deliver: @escaping (NetworkChangeBatch) -> Void

@@ -46,10 +46,10 @@ public struct CachedServices: Sendable {
     }
   }
 
-  /// Returns the changes since the previous batch, given the node's current pods by UID.
+  /// Updates the cached endpoints from the node's current pods, and returns the resulting changes.
   ///
-  /// A pod that has restarted is an endpoint again, at its new address, once it listens. A Service
-  /// with such a pod uses only this node's pods, because other nodes may have restarted too.
+  /// A restarted pod becomes an endpoint again, at its new address, once it listens on a port. Its
+  /// Service then uses only this node's pods, because other nodes may have restarted too.
   public mutating func takeUpdatedRecords(for pods: [String: LocalPod]) -> NetworkChangeBatch {
     let inUse = Set(pods.values.flatMap(\.addresses))
     var restarted: [ServiceName: Set<IPFamily>] = [:]

@@ -76,7 +76,7 @@ public struct ServiceCacheWriter: Sendable {
     if exchange(&entries[key], with: value) != value { unsaved.insert(key) }
   }
 
-  /// Replaces a group of entries, and returns its new keys.
+  /// Removes the keys in `old`, writes the entries in `new`, and returns the keys of `new`.
   private mutating func replaceEntries(_ old: [Bytes], with new: [(Bytes, Bytes)]) -> [Bytes] {
     let keys = new.map(\.0)
     for key in Set(old).subtracting(keys) { setEntry(key, to: nil) }

@@ -17,19 +17,18 @@ public struct NetworkProbe: Hashable, Sendable {
   }
 
   public enum Kind: Hashable, Sendable {
-    /// Resolves a name. The values are its addresses, and are empty for an unknown name. Fails if
+    /// Resolves a name, and responds with its addresses, or with none for an unknown name. Fails if
     /// no name server responds.
     case resolve(String, IPFamily)
     /// Fails if the node does not enforce network policies.
     case enforcement
-    /// Checks a Service rule. The values are the endpoints to which the kernel does not forward the
-    /// frontend.
+    /// Checks a Service rule, and responds with the given endpoints that it does not forward to.
     case rule(Frontend, [IPEndpoint])
     /// Fails if there is no route to the address.
     case route(IPAddress)
     /// Fails if IP forwarding is disabled.
     case forwarding(IPFamily)
-    /// The values are the addresses and ports at which processes listen.
+    /// Responds with the addresses and ports on which processes listen.
     case listeners(IPProtocol)
     /// Fails if a TCP connection cannot be established.
     case connect(IPEndpoint)

@@ -38,7 +38,7 @@ public struct NameServer {
     case log(LogMessage)
   }
 
-  /// The events that metrics count and that no other effect reports.
+  /// An event that is reported only so that a metric can count it.
   public enum CounterEvent: Hashable {
     case cacheHit, cacheMiss, overload, droppedQuery
   }

@@ -54,7 +54,7 @@ struct EndpointIndex: Sendable {
       }
     }
     let serving = found[.ready] ?? found[.terminating] ?? []
-    // A pod with both families is listed twice, and many programs listen on IPv4 alone.
+    // Use one IP family, preferably IPv4. Dual-stack pods are listed twice, and many use only IPv4.
     let family = serving.map(\.server).min()?.address.family
     let usable = serving.filter { $0.server.address.family == family }
     guard let weights = weights[backend.service] else {

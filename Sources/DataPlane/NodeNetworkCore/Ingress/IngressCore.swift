@@ -10,12 +10,12 @@ public import NetworkModel
 ///                                          +---- backoff ----+------------------+
 ///
 /// At most one update is in flight, so a burst of changes costs two reloads. No update is sent
-/// before both lists have loaded; until then, the haproxy of an earlier proxy keeps serving.
-/// Reloads use CPU and eventually close old connections of all namespaces, so each namespace has a
-/// reload budget.
+/// before the Ingresses and the endpoints have been listed; until then, an existing haproxy keeps
+/// serving. Reloads use CPU and eventually close old connections of all namespaces, so they are
+/// rate-limited for each namespace.
 public struct IngressCore: Core, Sendable {
   private var store: IngressStoreSync
-  /// The records to serve. They are older than the store's while a namespace waits for its budget.
+  /// The records to serve. They lag behind the store while a namespace's reloads are rate-limited.
   private var accepted: (records: [String: IngressRecord], revision: Int64) = ([:], 0)
   private var reloads = NamespaceRateLimiter(interval: .seconds(5), burst: 32)
   private var endpoints = EndpointIndex()
@@ -42,15 +42,14 @@ public struct IngressCore: Core, Sendable {
     case failed(reason: String)
     /// The newest haproxy process has exited.
     case exited
-    /// Requests for a record were rejected, because its namespace has exceeded a budget.
+    /// Requests for an Ingress were rejected, because its namespace has exceeded a limit.
     case overloaded(record: String, IngressProblem)
   }
 
   public enum Effect: Hashable, Sendable {
     /// Apply the desired state. The caller responds with `served` or `failed`.
     case serve(DesiredState)
-    /// haproxy has dropped the endpoints removed up to this revision, so their pods need not wait
-    /// for it.
+    /// haproxy's endpoints are in sync up to this revision, so pods removed by then may terminate.
     case revisionApplied(revision: Int64)
     case store(StoreEffect)
     case wake(Instant)
@@ -92,8 +91,8 @@ public struct IngressCore: Core, Sendable {
     if let due { effects.append(.wake(due)) }
   }
 
-  /// Accepts all changes if one of their namespaces has reload budget left, or if no other
-  /// namespace is served.
+  /// Accepts all pending changes if at least one changed namespace is within its reload rate limit,
+  /// or if a reload would affect no other namespace.
   private mutating func acceptChangesWithinRateLimit(now: Instant, _ effects: inout [Effect]) {
     let namespaces = Set(store.changedNames.map(IngressRecord.namespace))
     if namespaces.count(where: { reloads.tryAcquire(for: $0, at: now) }) == 0,
@@ -145,7 +144,7 @@ public struct IngressCore: Core, Sendable {
     guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
     else { return }
     store.report?.faults[record, default: []].insert(overload, at: 0)
-    // The next update replaces the report, which clears the fault.
+    // Schedule an update, whose new status report clears the overload problem.
     scheduleUpdate(by: now + Self.overloadReportDuration)
   }
 

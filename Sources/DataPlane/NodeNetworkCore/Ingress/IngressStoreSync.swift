@@ -4,7 +4,7 @@ import Informers
 import JSON
 import NetworkModel
 
-/// A node's store access for Ingresses: it watches the records and writes the status report.
+/// Watches a node's `IngressRecord` keys in the store, and writes the node's `IngressReport`.
 struct IngressStoreSync: Sendable {
   private(set) var records: [String: IngressRecord] = [:]
   /// The revision at which `records` last changed, or zero until they are listed.

@@ -4,8 +4,8 @@ import NetworkModel
 
 /// The `location` block that ingress-nginx would write for a rule.
 ///
-/// nginx matches more requests to a rule than Kubernetes specifies. An Ingress that was written for
-/// it must not become less restricted, so its restrictions also apply to those requests.
+/// nginx matches more requests to a rule than Kubernetes specifies. The access restrictions of an
+/// Ingress that was written for nginx must also apply to those additional requests.
 struct NginxLocation: Equatable {
   let owner: String
   let host: String

@@ -8,8 +8,8 @@ public struct PasswordQueue<Client> {
   /// The clients of each check that is waiting or running. Equal checks are computed once.
   private var clients: [PasswordCheck: [Client]] = [:]
   private var running: PasswordCheck?
-  /// The current virtual time: the `start` of the check that ran last. An idle namespace resumes
-  /// from it, so being idle gives no priority.
+  /// The virtual time for fair queuing: the `start` of the check that ran last. An idle namespace
+  /// resumes from this time, so being idle gives it no priority.
   private var time = 0
 
   public struct PasswordCheck: Hashable, Sendable {
@@ -27,7 +27,7 @@ public struct PasswordQueue<Client> {
   private struct NamespaceQueue {
     var waiting: [PasswordCheck] = []
     var clientCount = 0
-    /// The virtual time, in milliseconds, at which its next check is due.
+    /// The virtual time, in milliseconds, at which the namespace's next check is due.
     var start = 0
   }
 

@@ -8,7 +8,7 @@ public struct RouteTable: Equatable, Sendable {
   private(set) var owners: [String: PerIngressSettings] = [:]
   /// The routes, in their order of precedence within a host.
   private(set) var entries: [RouteEntry] = []
-  /// The locations of the hosts that have a restricted or blocked rule.
+  /// The nginx-style locations of the hosts that have an access-restricted or blocked rule.
   private(set) var locations: [NginxLocation] = []
   private(set) var certificates: [String: String] = [:]
   private var backendFiles: [IngressRecord.Certificate: String] = [:]
@@ -49,7 +49,7 @@ public struct RouteTable: Equatable, Sendable {
     case rejected(reason: String)
   }
 
-  /// Merges the records, and adds a fault to `faults` for everything that is skipped.
+  /// Merges the Ingress records, and adds a problem to `faults` for each part that is skipped.
   public init(
     _ records: [String: IngressRecord],
     certificateStatuses: [IngressRecord.Certificate: CertificateStatus],
@@ -128,8 +128,8 @@ public struct RouteTable: Equatable, Sendable {
     return [IngressProblem(.conflict, message)]
   }
 
-  /// Gives another certificate to each reserved host that would get the wildcard or default
-  /// certificate of another namespace.
+  /// Selects another certificate for each host name that is reserved for one namespace, but would
+  /// otherwise get the wildcard or default certificate of another namespace.
   private mutating func overrideCertificatesOfReservedHosts(within scopes: [String: HostPatternSet])
   {
     let reserved = Set(scopes.values).flatMap(\.entries.keys)

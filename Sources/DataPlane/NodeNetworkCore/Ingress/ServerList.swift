@@ -58,8 +58,8 @@ public struct ServerList {
       && endpoints.allSatisfy { enabled[serverName(of: $0)]?.weight == $1 }
   }
 
-  /// The fourth column has a server's name, the seventh the reasons for which it is in maintenance,
-  /// and the eighth its weight.
+  /// Parses the output of `show servers state`. Column 4 is a server's name, column 7 its
+  /// maintenance flags, and column 8 its weight.
   private static func parseServers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)]
   {
     let rows = listing.split(byte: "\n").map { $0.split(byte: " ") }

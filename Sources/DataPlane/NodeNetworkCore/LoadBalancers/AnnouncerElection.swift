@@ -1,14 +1,14 @@
 import NetworkModel
 
-/// Decides whether this node announces a load balancer IP whose `LoadBalancerAddressRecord` lists the node.
+/// Decides whether this node announces a load balancer IP for which it is a candidate.
 ///
 ///     standby --it is listed first and no node has taken over, or the holder times out--> holder
 ///        ^                                                                                  |
 ///        +------------------it receives a better claim, or it is partitioned----------------+
 ///
-/// As in VRRP (RFC 9568), a node takes over without a write to the store, because the lost host may
-/// have been the store's leader. Of two claims, the one with the newer record is better, and then
-/// the one whose node is listed first.
+/// The holder is the node that announces the IP, and its heartbeats are claims. As in VRRP (RFC
+/// 9568), a node takes over without a store write, because the failed host may have been the
+/// store's leader. The claim with the newer `record` wins, and then the node that is listed first.
 ///
 /// Time is counted in ticks, so a process that was stalled does not consider other nodes silent.
 struct AnnouncerElection: Sendable {
@@ -19,7 +19,7 @@ struct AnnouncerElection: Sendable {
       if record.term != oldValue.term { ticksSinceClaim = 0 }
     }
   }
-  /// The term in which this node acquired the address, or nil while it is a standby.
+  /// The `record.term` in which this node acquired the address, or nil while it is a standby.
   private(set) var heldSince: Int64?
   private let node: String
   /// The ticks since the last heartbeat of each listed node that has not timed out.
@@ -68,8 +68,8 @@ struct AnnouncerElection: Sendable {
     let isListed = record.nodes.contains(other)
     if isListed { ticksSinceHeartbeat[other] = 0 }
     guard status.isHolder else {
-      // The first node in the record has not claimed the address, so this node keeps it. Its own
-      // claim is moved to the current term only if the first node reports that term.
+      // The first listed node has not claimed the address, so this node keeps it. Renew this node's
+      // claim for the current term only if the first node has also seen that term.
       if isHolder, other == record.nodes.first, status.term == record.term {
         heldSince = record.term
       }
@@ -91,8 +91,8 @@ struct AnnouncerElection: Sendable {
       (heldSince, ticksSinceClaim) = (nil, 0)
       return
     }
-    // Wait for the other nodes' heartbeats first, because one of them may have taken over during a
-    // restart, without being first in the record yet.
+    // Wait for the other nodes' heartbeats first. One of them may have taken over while this
+    // process restarted, even if the record does not list it first yet.
     let hasListened =
       ticksSinceHeartbeat.count == record.nodes.count - 1 || age >= Self.timeoutTicks / 2
     let isDesignated =
@@ -111,8 +111,8 @@ struct AnnouncerElection: Sendable {
 
   private var precedingNodes: ArraySlice<String> { record.nodes.prefix { $0 != node } }
 
-  /// Whether this node may hold the address without heartbeats from other nodes. It must then reach
-  /// the store. With two nodes, either one may continue alone; with three, only the first.
+  /// Whether this node may hold the address without heartbeats from other nodes. A lone node always
+  /// may. Otherwise it must reach the store and, among three nodes, also be listed first.
   private func mayAnnounceWithoutPeers(hasStore: Bool) -> Bool {
     record.nodes.count == 1 || hasStore && (record.nodes.count == 2 || precedingNodes.isEmpty)
   }

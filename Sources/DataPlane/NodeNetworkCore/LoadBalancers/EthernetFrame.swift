@@ -1,6 +1,5 @@
 public import Base
 
-/// An Ethernet frame.
 public struct EthernetFrame: Hashable, Sendable {
   public let kind: Kind
   let destination: [UInt8]

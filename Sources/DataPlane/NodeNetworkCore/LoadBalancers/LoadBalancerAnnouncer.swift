@@ -12,7 +12,7 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   private let node: String
   private var links: [Link] = []
   private var records: [IPAddress: LoadBalancerAddressRecord] = [:]
-  /// The addresses whose load balancer records list this node, in order.
+  /// The load balancer IPs for which this node is a candidate announcer, sorted.
   private var bindings: [AddressBinding] = []
   private var elections: [IPAddress: AnnouncerElection] = [:]
   private var reporter: LeasedStatusReporter<LoadBalancerNodeReport>

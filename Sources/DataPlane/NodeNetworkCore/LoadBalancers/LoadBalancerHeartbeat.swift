@@ -11,7 +11,7 @@ public struct LoadBalancerHeartbeat: Equatable, Sendable {
 
   struct AddressStatus: Equatable, Sendable {
     let address: IPAddress
-    /// The term of the record that the node is using.
+    /// The `term` of the sender's `LoadBalancerAddressRecord` for the address.
     let term: Int64
     let isHolder: Bool
   }

@@ -19,9 +19,9 @@ public struct PolicyCore: Core, Sendable {
   private var follower: PolicyWatcher
   private var writers = IPFamily.allCases.map(PolicyTableWriter.init)
   private var pods: [String: LocalPodState] = [:]
-  /// The pods that are waiting for `admit`, in arrival order.
+  /// The UIDs of the pods that are waiting for permission to start, in arrival order.
   private var waiting: [String] = []
-  /// The pods that are waiting for the write in flight, or nil if there is no such write.
+  /// The pods that are waiting for the kernel write in progress, or nil if there is no such write.
   private var inFlight: [String]?
   private var listDeadline: Instant?
   private var hadTable = false
@@ -30,10 +30,10 @@ public struct PolicyCore: Core, Sendable {
   private var usesCache = false
 
   public enum Event: CoreEvent, Sendable {
-    /// Sent once, after the pods that the previous agent process left. `tables` lists the families
-    /// for which that process may have left a table.
+    /// Sent once, after the events for the pods of the previous agent process. `tables` lists the
+    /// IP families for which that process may have left an nftables table.
     case start(tables: [IPFamily])
-    /// The contents of the disk cache. It follows `start`, and only if the kernel has no table.
+    /// The contents of the disk cache. Sent after `start`, and only if the kernel has no table.
     case cached(Bytes)
     case tick
     case store(StoreEvent)
@@ -49,8 +49,8 @@ public struct PolicyCore: Core, Sendable {
 
   public enum Effect: Sendable {
     case store(StoreEffect)
-    /// Replace the disk cache, or with nil remove it. Later writes must wait for this, so that the
-    /// cache never allows what the kernel has already denied.
+    /// Replace the disk cache, or remove it if nil. Later kernel writes must wait for this, so that
+    /// the cache never allows traffic that the kernel has already denied.
     case save(Bytes?)
     /// Write to the kernel. The caller responds with `done`.
     case write([IPFamily: KernelCommand])
@@ -153,7 +153,7 @@ public struct PolicyCore: Core, Sendable {
     case .addressesChanged(let uid, let addresses):
       updatePod(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
-      // The pod is only being adopted, so the table of the previous agent process still covers it.
+      // The pod was running before the agent restarted, so the existing kernel table covers it.
       if !isLoaded, pods[uid]?.inherited == addresses {
         return effects.append(.admit(uid: uid, rejection: nil))
       }

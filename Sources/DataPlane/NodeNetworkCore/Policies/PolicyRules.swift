@@ -4,7 +4,7 @@ import NetworkModel
 
 /// The chains and sets that enforce one policy. Their names begin with `np/NAMESPACE/NAME`.
 ///
-///     ingress or egress --a subject--> np/…/ingress --a peer--> np/…/ingress/0 --> accept
+///     ingress or egress --a selected pod--> np/…/ingress --a peer--> np/…/ingress/0 --> accept
 ///
 /// The rules depend only on the policy. Pods appear only as set elements.
 struct PolicyRules: Sendable {

@@ -11,9 +11,9 @@ struct PolicyTable: Sendable {
   /// The policies by namespace, and then by name.
   private var policies: [String: [String: PolicyRules]] = [:]
   private var namespaces: [String: [String: String]] = [:]
-  /// The pods by namespace. A local pod appears twice once the store also reports it.
+  /// The pods by namespace. A local pod can appear twice: from the agent, and from the store.
   private var pods: [String: [PodSource: PolicyPod]] = [:]
-  /// The active policies, sorted by name. Their peers and named ports are counted in `contents`.
+  /// The policies that select a local pod, sorted by name. `contents` has their set elements.
   private var activePolicies: [PolicyRules] = []
   private var namedPorts: Set<NFTSet> = []
   private var activePoliciesMayChange = false

@@ -9,8 +9,8 @@ import Objects
 struct PolicyWatcher: Sendable {
   private var feed: PrefixWatcher
   private var known: Set<NetworkPolicyKey> = []
-  /// The stored values of policies and namespaces. Pods are left out: their addresses may belong to
-  /// other pods after a reboot, and a policy without them only allows less.
+  /// The policies and namespaces for the disk cache. Pods are omitted, because their addresses may
+  /// belong to other pods after a reboot, and omitting them can only deny more traffic.
   private var cached: [Bytes: Bytes] = [:]
   private var isCacheOutdated = false
   private(set) var isListed = false
@@ -56,7 +56,7 @@ struct PolicyWatcher: Sendable {
     return PolicyRecord(key, value: json)
   }
 
-  /// Returns the records of a disk cache. The first list replaces them.
+  /// Returns the records in a disk cache. They apply until the first list from the store.
   mutating func restore(from file: CacheFile) -> [PolicyRecord] {
     defer { isCacheOutdated = false }
     return file.entries.sorted { $0.key < $1.key }.compactMap { decodeRecord(at: $0.key, $0.value) }

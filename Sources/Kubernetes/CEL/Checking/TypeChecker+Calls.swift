@@ -4,7 +4,7 @@ extension TypeChecker {
   ) -> TypedNode {
     if let target, let loop = checkComprehension(name, over: target, arguments) { return loop }
     if let term = checkExpandedMacro(of: name, on: target, arguments, at: offset) { return term }
-    // `sets.contains` is a single name, unless a loop variable shadows its first part.
+    // Treat a call such as `sets.contains` as one function name, unless `sets` is a loop variable.
     if let namespace = target?.dottedName, !isLocal(namespace),
       library["\(namespace).\(name)"] != nil
     {
@@ -31,7 +31,7 @@ extension TypeChecker {
     return specializeConstantArgument(term, syntaxNodes)
   }
 
-  /// Checks a macro that is defined by other calls. Returns nil for any other call.
+  /// Checks a macro such as `cel.bind` by expanding it to other calls. Returns nil for other calls.
   private mutating func checkExpandedMacro(
     of name: String, on target: SyntaxNode?, _ arguments: [SyntaxNode], at offset: Int
   ) -> TypedNode? {

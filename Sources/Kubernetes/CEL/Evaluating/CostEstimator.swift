@@ -39,10 +39,10 @@ public final class SizeBound: Sendable {
   }
 }
 
-/// Estimates the cost of an expression without evaluating it. A definition that Kubernetes accepts
-/// must also be accepted here, so the estimate omits what the Kubernetes estimate omits, such as
-/// the size of compared objects. An evaluation may therefore cost more, and is then stopped by its
-/// own budget.
+/// Estimates the cost of an expression without evaluating it. A CRD that Kubernetes accepts must
+/// also be accepted here, so the estimate omits what the Kubernetes estimate omits, such as the
+/// size of compared objects. An evaluation may therefore cost more, and is then stopped by the
+/// run-time cost limit.
 struct CostEstimator {
   private let variables: [String: SizeBound]
   private var locals: [SizeBound?] = []

@@ -47,7 +47,7 @@ extension FunctionLibrary {
   }
 
   private mutating func addIndexFunctions() {
-    /// Returns the byte offset of the scalar position in an argument.
+    /// Converts an argument that is an index in Unicode scalars to a byte offset.
     @Sendable func byteOffset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
       throws(CELRuntimeError) -> Int
     {

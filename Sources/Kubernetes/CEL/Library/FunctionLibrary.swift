@@ -64,8 +64,8 @@ public struct FunctionLibrary: Sendable {
     }
   }
 
-  /// The run-time cost of a function that traverses its first argument once, but for which
-  /// Kubernetes estimates a cost of 1. Definitions rely on that estimate.
+  /// The additional run-time cost of a function that traverses its first argument once. It is not
+  /// estimated, because Kubernetes estimates a cost of 1, and existing CRDs rely on that.
   static let scanCost: Overload.ValueCost = {
     max(0, EvaluationCost.ofTraversal(over: $0[0].size) - 1)
   }

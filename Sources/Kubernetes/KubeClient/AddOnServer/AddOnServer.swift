@@ -17,7 +17,7 @@ public protocol AddOnService: AnyObject {
   func serve(_ call: AddOnRequest)
 }
 
-/// The HTTPS port of an add-on that serves another system's API to holders of the cluster's tokens.
+/// An HTTPS server for an add-on's own API. It authenticates clients with the cluster's tokens.
 public final class AddOnServer: PlainHTTPDelegate {
   private(set) var server: HTTPServer?
   private let service: any AddOnService
@@ -99,7 +99,7 @@ public final class AddOnServer: PlainHTTPDelegate {
     }
   }
 
-  /// Authorizes a call. The result is dropped if the client disconnects first.
+  /// Authorizes a request. The result is dropped if the client disconnects first.
   private func authorize(
     _ call: AddOnRequest, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
   ) {

@@ -9,7 +9,7 @@ public struct IngressPolicy: Hashable, Sendable {
   /// The Service that `RouteFilter.externalAuth` calls.
   public var authBackend: IngressRoute.Backend?
   public var upstream = UpstreamSettings()
-  /// The hosts that are not reserved for other namespaces.
+  /// The host names that the Ingress may use: those that are not reserved for other namespaces.
   public var scope = HostPatternSet()
   public var logsAccess = false
   /// The load balancers whose connections begin with a PROXY protocol header.

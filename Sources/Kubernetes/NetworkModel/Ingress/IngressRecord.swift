@@ -87,8 +87,8 @@ public struct IngressRecord: Hashable, Sendable {
     listeners = json.arrayMember("listeners").compactMap { $0.string.flatMap(IngressListener.init) }
   }
 
-  /// The stored form. A node of an earlier release ignores policies, so it must not find the
-  /// backend of a restricted route, or any route of a Gateway.
+  /// The stored form. Older nodes ignore `policy` and would serve routes unrestricted, so Gateway
+  /// routes and the backends of restricted routes are stored in members that they do not read.
   public var json: JSONObject {
     var json = JSONObject()
     json["seniority"] = .number(JSONNumber(createRevision))
@@ -110,7 +110,7 @@ public struct IngressRecord: Hashable, Sendable {
 
   public var allCertificates: [Certificate] { certificates + policy.upstream.certificates }
 
-  /// Whether a node of an earlier release would serve the record incompletely.
+  /// Whether the record uses filters, a policy or Gateway listeners, which older nodes ignore.
   public var needsFilters: Bool {
     policy != IngressPolicy() || !listeners.isEmpty
       || routes.contains { $0.listener != nil || !$0.filters.isEmpty }

@@ -8,7 +8,7 @@ public struct IngressReport: Equatable, Sendable {
   public var revision: Int64
   /// The reason that haproxy is not serving the records, or nil if it is.
   public var failure: String?
-  /// The parts that were skipped, by record name.
+  /// The problems that caused parts of an `IngressRecord` to be skipped, by record name.
   public var faults: [String: [IngressProblem]] = [:]
 
   /// Whether the node understands filters and Gateway routes. Earlier releases do not.

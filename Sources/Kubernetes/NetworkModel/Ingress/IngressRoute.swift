@@ -16,7 +16,7 @@ public struct IngressRoute: Hashable, Sendable {
   public var conditions: [RouteCondition] = []
   /// The filters that run after those of the record's policy.
   public var filters: [RouteFilter] = []
-  /// The hosts that belong to more specific listeners of the same Gateway.
+  /// The hosts that the route serves. It excludes those of the Gateway's more specific listeners.
   public var scope = HostPatternSet()
   /// The Gateway, as `namespace/name`, or an empty string.
   public var gateway = ""
@@ -33,11 +33,11 @@ public struct IngressRoute: Hashable, Sendable {
     case prefix(String)
     /// A regular expression. For an Ingress it ignores case and matches the start of the path.
     case pattern(String)
-    /// The requests that no rule matches.
+    /// Matches the requests that no other rule matches.
     case rest
 
-    /// A broader match for the literal text before the path's first regular expression operator, as
-    /// a prefix. Exact and default matches are unchanged.
+    /// The match with a regular expression widened to a prefix: the literal text before its first
+    /// operator. Exact and default matches are unchanged.
     public var literalStart: Match {
       switch self {
       case .exact, .rest: return self

@@ -2,10 +2,10 @@ public import Base
 public import JSON
 import Objects
 
-/// One step in the handling of a request. A node passes it to the function of the same name in
-/// haproxy's script. If a node does not have that function, the request fails.
+/// A transformation or check of a request, which the function of the same name in haproxy's Lua
+/// script implements. If a node does not have that function, the request fails.
 ///
-/// A template is text with the nginx variables that `variables` lists.
+/// Some parameters are templates: text that may contain the nginx variables in `variables`.
 public struct RouteFilter: Hashable, Sendable {
   public let json: JSONValue
 

@@ -6,7 +6,7 @@ public import JSON
 public struct LoadBalancerNodeReport: Equatable, Sendable {
   /// The networks in which the node can announce addresses.
   public var networks: [IPRange]
-  /// The addresses that the node announces, each with the term in which it acquired the address.
+  /// The announced addresses, each with the `LoadBalancerAddressRecord.term` when it was acquired.
   public var held: [IPAddress: Int64]
   public var bgpFamilies: Set<IPFamily> = []
 

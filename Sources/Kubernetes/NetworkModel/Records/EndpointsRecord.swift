@@ -19,7 +19,7 @@ public struct EndpointsRecord: Hashable, Sendable {
     public var node: String?
     public var zone: String?
     public var hostname: String?
-    /// The pod's value for the label in the Service's `TrafficWeights`.
+    /// The pod's traffic group: its value for the label that the Service's `TrafficWeights` names.
     public var group: String?
 
     public init(
@@ -39,8 +39,7 @@ public struct EndpointsRecord: Hashable, Sendable {
   public enum State: UInt8, Sendable {
     /// The endpoint is ready. With `publishNotReadyAddresses`, the slice marks every pod as ready.
     case ready = 0
-    /// The endpoint is still serving. It has no DNS name, and gets traffic only if no endpoint is
-    /// ready.
+    /// Terminating but still serving. It has no DNS name, and is used only if none is ready.
     case terminating = 1
   }
 
@@ -85,8 +84,7 @@ extension EndpointsRecord.Endpoint {
 
 // MARK: - Store encoding
 
-/// The binary encoding of the record. The groups, if there are any, come after the fields that
-/// every release reads.
+/// The binary encoding. The groups come last, so that older releases can ignore them.
 extension EndpointsRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     ports = try reader.read()

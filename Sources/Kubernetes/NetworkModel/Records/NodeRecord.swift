@@ -38,8 +38,7 @@ public struct NodeRecord: Hashable, Sendable {
   }
 }
 
-/// The binary encoding of the record. The IPv6 fields and the service ranges come after the fields
-/// that every release reads.
+/// The binary encoding. IPv6 fields and Service CIDRs come last, so that older releases skip them.
 extension NodeRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     addresses = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

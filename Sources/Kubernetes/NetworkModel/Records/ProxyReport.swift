@@ -10,8 +10,7 @@ public struct ProxyReport: Equatable, Sendable {
   public var failure: String?
   /// Non-fatal problems, such as a node that has no route.
   public var problems: [String] = []
-  /// The revision up to which the kernel has all changes. It advances only when a `EndpointDrainKey`
-  /// requests it.
+  /// The revision up to which the kernel is in sync. It advances only for an `EndpointDrainKey`.
   public private(set) var acknowledged: Int64 = 0
   /// The number of times that this process has reverted another program's changes to the kernel.
   public private(set) var repairs: Int64 = 0

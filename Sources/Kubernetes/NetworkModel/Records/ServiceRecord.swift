@@ -93,7 +93,7 @@ extension ServiceRecord {
 
   private mutating func readLoadBalancer(of service: CoreV1.Service) {
     healthCheckPort = service.spec.healthCheckNodePort.portNumber
-    // A source that is not a string must still restrict access, so these are read as JSON.
+    // Read the source ranges as raw JSON, so that a non-string entry still restricts access.
     var sources = service.spec.value.arrayMember("loadBalancerSourceRanges")
     let annotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
     if sources.isEmpty, let text = service.metadata.annotations.json[annotation], text != "" {
@@ -114,9 +114,9 @@ extension ServiceRecord {
 
 // MARK: - Store encoding
 
-/// The binary encoding of the record. The IPv6, load balancer and weight fields come after the
-/// fields that every release reads, so an older proxy that cannot filter by source never sees a
-/// restricted address.
+/// The binary encoding. The IPv6, load balancer and weight fields come last, where older releases
+/// ignore them. An older proxy, which cannot filter by source address, therefore never serves
+/// `restrictedAddresses`.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

@@ -18,7 +18,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
   /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
   /// store was restored from a backup that was taken during provisioning.
   case deleteIfEmpty
-  /// Pods may mount the CSI volume. The key has the name of the VolumeAttachment.
+  /// Pods may mount the CSI volume. The store key ends with the name of the VolumeAttachment.
   case use(MountParameters)
   /// No further pod may mount the CSI volume. Unstage it once no pod has it mounted.
   case release
@@ -28,7 +28,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
   /// The size with which `create` requests a plain directory. No node can reserve that much.
   public static let unlimitedBytes: Int64 = 1 << 52
 
-  /// The parameters for mounting a CSI volume that do not come with the pod.
+  /// The parameters for mounting a CSI volume that are not stored with the pod.
   public struct MountParameters: Hashable, Sendable {
     public var accessMode: String
     /// The driver's response to the attach request.

@@ -27,15 +27,15 @@ public enum DockerCompatibility {
   public static let reserveFilesAnnotation = "keelson.dev/reserve-files"
   /// A pod annotation with additional groups from the image's /etc/group, separated by commas.
   public static let groupsAnnotation = "keelson.dev/image-groups"
-  /// A pod annotation with addresses such as `172.20.0.2/24`, separated by spaces. The address of a
-  /// subnet itself requests any free address.
+  /// A pod annotation with additional addresses such as `172.20.0.2/24`, separated by spaces. A
+  /// network address such as `172.20.0.0/24` requests any free address in that subnet.
   public static let privateAddressesAnnotation = "keelson.dev/private-addresses"
   /// The start of a pod's waiting message if its private subnet overlaps a cluster address.
   public static let privateSubnetConflict = "the private subnet"
   /// A pod annotation with the private addresses that must not be chosen when a pod requests any
   /// free address.
   public static let reservedAddressesAnnotation = "keelson.dev/reserved-addresses"
-  /// A pod annotation with a name by which other pods of the namespace can join a `Namespace`.
+  /// A pod annotation with the name that other pods use to join this pod's Linux namespaces.
   public static let sharedNameAnnotation = "keelson.dev/shared-name"
 
   /// A Linux namespace that a container can share with another pod on its node.

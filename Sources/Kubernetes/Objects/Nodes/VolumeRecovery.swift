@@ -1,13 +1,12 @@
-/// The names that the components share to recover a deleted local volume.
+/// The annotations and identifiers that are used to recover a deleted local volume.
 public enum VolumeRecovery {
-  /// The annotation of a new claim that names the deleted volume whose data it is to get.
+  /// The annotation on a new PVC that names the deleted volume whose data it should get.
   public static let annotation = "keelson.dev/recover-volume"
   /// The annotation with the UID of the namespace that owns a PersistentVolume's data. If it is set
   /// on a namespace, its value is used instead of that namespace's UID, so that a recreated
   /// namespace can own the data of an earlier one.
   public static let ownerAnnotation = "keelson.dev/volume-owner"
-  /// The text in a node's error message that indicates that the deleted volume's data is
-  /// permanently lost.
+  /// The text in a node's error message that means that the deleted volume's data is lost.
   public static let lostMessage = "the node no longer has the deleted volume"
 
   /// Returns the UID under which the volumes of a namespace are recorded.

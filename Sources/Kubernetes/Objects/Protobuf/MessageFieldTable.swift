@@ -2,7 +2,7 @@
 struct MessageFieldTable: Sendable {
   indirect enum FieldEntry: Sendable {
     case field(FieldSchema)
-    /// A message whose fields JSON inlines.
+    /// A nested message whose fields appear directly in the parent's JSON object.
     case inlined(MessageFieldTable)
   }
 

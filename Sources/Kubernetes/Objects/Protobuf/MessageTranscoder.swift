@@ -4,8 +4,8 @@ import Protobuf
 
 /// Converts compact JSON text to a protobuf message in one pass, without building a tree.
 ///
-/// The result equals that of `MessageEncoder`, which also writes the uncommon values here. Members
-/// are converted in the order of the text, and their output is then moved into protobuf's order.
+/// The result equals that of `MessageEncoder`, to which uncommon values are delegated. Members are
+/// converted in the order of the text, and their output is then sorted by field number.
 struct MessageTranscoder {
   /// The text has white space, an unusual member name or an invalid value, or is nested deeply.
   private struct UnsupportedText: Error {}
@@ -218,7 +218,7 @@ struct MessageTranscoder {
     return false
   }
 
-  /// Supports only ASCII without escapes, for which `MessageEncoder` sorts map keys by their bytes.
+  /// Consumes a member name. Only unescaped ASCII is supported, so that names sort by raw bytes.
   private mutating func consumeMemberName() throws(UnsupportedText) -> Range<Int> {
     guard consume("\"") else { throw UnsupportedText() }
     let name = position..<text.endOfUnescapedASCII(from: position)

@@ -73,8 +73,8 @@ public enum ProtobufObject {
     return wrapInEnvelope(raw, apiVersion: apiVersion, kind: kind)
   }
 
-  /// Returns the message, without an envelope, for an object's text that the JSON parser accepts.
-  /// Returns nil if the object has no protobuf form.
+  /// Encodes an object's valid JSON text as a protobuf message, without the envelope. Returns nil
+  /// if the object has no protobuf form.
   public static func message(for json: Bytes, apiVersion: String, kind: String) -> Bytes? {
     guard let index = Schema.kubernetes.typeIndex(apiVersion: apiVersion, kind: kind) else {
       return nil

@@ -1,19 +1,19 @@
 import Base
 import JSON
 
-/// Overrides the sizes that the Deployment controller gives a Deployment's ReplicaSets.
+/// Overrides the replica counts that the Deployment controller gives a Deployment's ReplicaSets.
 ///
 /// An external rollout controller writes it to `annotation`. Overrides apply while the Deployment
 /// has `strategyAnnotation` and the ConfigMap `switchName` exists. A new template then gets a
 /// ReplicaSet, but no pods until an override specifies them. If either is removed, a normal rolling
 /// update continues from the current state.
 public struct ReplicaOverride: Equatable, Sendable {
-  /// The size of each ReplicaSet as a percentage of `spec.replicas`, by `pod-template-hash`, so
-  /// that scaling needs no new override. An unlisted ReplicaSet gets no pods.
+  /// The replicas of each ReplicaSet, by `pod-template-hash`. They are percentages of
+  /// `spec.replicas`, so that scaling needs no new override. An unlisted ReplicaSet gets no pods.
   public var percents: [String: Int64]
   /// The message of the Deployment's `Progressing` condition.
   public var message: String
-  /// The hash of a rejected template. The rollout is failed while it is the Deployment's template.
+  /// The hash of a rejected pod template. The rollout counts as failed until the template changes.
   public var rejected: String?
 
   public static let annotation = "keelson.dev/steering"

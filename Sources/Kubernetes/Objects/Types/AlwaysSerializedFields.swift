@@ -11,7 +11,7 @@ public struct AlwaysSerializedFields: Sendable {
   private struct TypeFields: Sendable {
     /// The fields that are serialized even if unset, with their zero values.
     var always: [JSONObject.Member] = []
-    /// The fields that may contain objects with such fields.
+    /// The fields whose values may contain always-serialized fields.
     var nested: [NestedField] = []
   }
 
@@ -39,8 +39,8 @@ public struct AlwaysSerializedFields: Sendable {
           }
         })
     }
-    // A type must be traversed if it has such fields or contains a type that must be. Types can be
-    // recursive, so iterate to a fixed point.
+    // A type must be traversed if it has always-serialized fields, directly or in a nested type.
+    // Types can be recursive, so iterate to a fixed point.
     var needed = Set(fields.indices.filter { !fields[$0].always.isEmpty })
     var isGrowing = true
     while isGrowing {

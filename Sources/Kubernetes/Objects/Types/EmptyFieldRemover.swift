@@ -128,7 +128,7 @@ extension EmptyFieldRemover.OmittedValue {
 }
 
 extension JSONValue {
-  /// Whether the value is empty or has members. Most values are neither, and need no schema lookup.
+  /// Whether the value is empty, an array or an object. Other values need no schema lookup.
   fileprivate var mayHoldEmptyFields: Bool {
     switch self {
     case .null, .array, .object: true

@@ -20,7 +20,7 @@ public final class FieldSchema: Sendable {
   public let patch: PatchStrategy
   /// The field that identifies the elements of a list in a strategic merge patch.
   public let mergeKey: String?
-  /// OpenAPI's `default`. The values `{}`, `""` and `0` only mark a non-pointer field.
+  /// OpenAPI's `default`. `{}`, `""` and `0` are only the zero values of non-pointer Go fields.
   public let defaultValue: JSONValue?
   /// The allowed values of a string, or of each element of a list or map. Empty if any value is
   /// allowed.

@@ -7,7 +7,7 @@ struct GoTimeParser {
   private let elements: [LayoutElement]
 
   private enum LayoutElement {
-    /// A number within a range, with its element in Go's layout and its name in Go's errors.
+    /// A number: its text in Go's layout, its digit count, its range, and its name in Go's errors.
     case number(String, digits: Int, ClosedRange<Int>, String)
     case literal(String)
     /// Fractional seconds: exactly six digits in MicroTime, and otherwise optional.
@@ -123,7 +123,7 @@ enum GoBase64 {
   /// skipped.
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
-    // Usually only the last two bytes can be anything but digits.
+    // Fast path: valid input usually has only Base64 characters before its last two bytes.
     let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isBase64Digit($0) }
     let start = hasOnlyDigits ? max(0, bytes.count - 2) : 0
     var digits = start
@@ -152,10 +152,10 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  /// Uses no branches, so that it can be compiled to vector instructions.
+  /// Whether a byte is in the Base64 alphabet. It has no branches, so that it can be vectorized.
   private static func isBase64Digit(_ byte: UInt8) -> Bool {
     let isLetter: UInt8 = (byte | 0x20) &- UInt8(ascii: "a") < 26 ? 1 : 0
-    // The slash precedes the decimal digits.
+    // In ASCII, the slash directly precedes the decimal digits.
     let isSlashOrDecimal: UInt8 = byte &- UInt8(ascii: "/") < 11 ? 1 : 0
     return isLetter | isSlashOrDecimal | (byte == UInt8(ascii: "+") ? 1 : 0) != 0
   }

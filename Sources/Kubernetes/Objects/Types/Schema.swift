@@ -83,7 +83,7 @@ public final class TypeSchema: Sendable {
     fieldNames = fields.map(\.name)
   }
 
-  /// A check of an object against its type. Objects that share a subtree share its result.
+  /// A check of an object against its type, whose success is cached on shared JSON subtrees.
   enum CachedCheckKind: UInt16 {
     case decodable = 1
     case valid, withoutEmptyFields, withAlwaysWrittenFields

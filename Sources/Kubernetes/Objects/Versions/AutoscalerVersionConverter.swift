@@ -196,7 +196,7 @@ enum AutoscalerVersionConverter {
     return ["type": metric["type"] ?? "", field: .object(source)]
   }
 
-  /// Returns a metric target from the first choice that has a value.
+  /// Returns a metric target from the first (target type, field name, value) whose value is set.
   private static func metricTarget(_ choices: (String, String, JSONValue?)...) -> JSONValue {
     for (type, name, value) in choices {
       if let value, !value.isNull { return ["type": .string(type), name: value] }

@@ -9,8 +9,7 @@ extension Condition {
     (self.type, self.status, self.reason, self.message) = (type, status, reason, message)
   }
 
-  /// Returns whether the two differ only in empty fields, which the registry adds when it stores
-  /// a condition.
+  /// Returns whether two conditions are equal, ignoring the empty fields that storing one adds.
   public func isEquivalent(to other: Condition?) -> Bool {
     func withoutEmptyFields(_ json: JSONObject) -> JSONObject {
       JSONObject(distinct: json.members.filter { !$0.value.isNull && $0.value != "" })
@@ -59,7 +58,7 @@ extension [Condition] {
     append(condition)
   }
 
-  /// Returns the time since which the condition has had this status, if it has it already.
+  /// Returns the existing condition's `lastTransitionTime`, or nil if its status is different.
   private func transitionTime(of condition: Condition) -> WallTime? {
     self[condition.type].flatMap { $0.status == condition.status ? $0.lastTransitionTime : nil }
   }

@@ -2,7 +2,7 @@ import Base
 import JSON
 public import Objects
 
-/// The types of an API at one revision: the built-in types, and those of the
+/// The API resources at one store revision: the built-in ones, and those of the
 /// CustomResourceDefinitions that exist at that revision.
 ///
 /// A definition is parsed on first use, so that a large number of them does not slow startup.
@@ -93,9 +93,9 @@ public struct APIResourceRegistry: Sendable {
     return definitions(in: group).lazy.compactMap(\.storageKind).first { $0.name == name }
   }
 
-  /// Returns a cached value that is derived from these types, such as the discovery documents. One
-  /// value is cached for each type, and recomputed after a definition changes. The value must not
-  /// retain these types, which would create a reference cycle.
+  /// Returns a value that is derived from this registry, such as the discovery documents. One value
+  /// is cached for each Swift type, and recomputed after a definition changes. The value must not
+  /// retain the registry, which would create a reference cycle.
   public func cachedDerivedValue<Value: Sendable>(_ make: (APIResourceRegistry) -> Value) -> Value {
     derivedValues.value { make(self) }
   }

@@ -17,7 +17,7 @@ public final class CRDVersion: Sendable {
   public let columns: [JSONValue]
   private let readSchema: @Sendable () -> JSONObject
   private let structural: LazilyComputed<StructuralSchema>
-  /// A cache for values that other modules derive from this version, such as its `MergeSchemaTable`.
+  /// A cache for values derived from this version, such as its `MergeSchemaTable`.
   public let derivedValues = DerivedValueCache()
 
   init(_ json: JSONValue, at index: Int, of definition: StoredObject) {

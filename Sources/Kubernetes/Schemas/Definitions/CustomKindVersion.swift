@@ -61,7 +61,7 @@ public final class CustomKindVersion: KindDefinition {
       object["apiVersion"] = .string(storageAPIVersion)
       object = storage.normalized(object)
     } else if version.hasStatus, object["status"] == nil {
-      // The status of a new object has been cleared, and defaults are not applied again on read.
+      // Default the status now. It was cleared on creation, and reads do not apply defaults again.
       object["status"] = version.schema.defaulted(JSONObject())["status"]
     }
     return JSONValue.object(object).sorted.object ?? object

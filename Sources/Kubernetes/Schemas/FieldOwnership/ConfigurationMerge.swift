@@ -13,7 +13,7 @@ extension FieldWalker {
   private func merged(
     _ applied: JSONValue, into live: JSONValue, _ shape: MergeSchema
   ) -> JSONValue {
-    // A null specifies no entries, so it leaves those of other managers in place.
+    // A null map or list specifies no entries, so keep the entries of other managers.
     if applied.isNull, isGranular(shape), !live.isEmptyContainer { return live }
     switch (childSchemas(shape, applied), applied) {
     case (.members(let fields, let rest), .object(let applied)):
@@ -109,8 +109,8 @@ extension FieldWalker {
     }
   }
 
-  /// Adds the struct fields that lead to a member: the owner of `spec.replicas` also holds `spec`,
-  /// but the owner of a map entry does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
+  /// Adds the parent struct fields of each path: `spec.replicas` adds `spec`, but a map entry does
+  /// not add its map (fieldpath EnsureNamedFieldsAreMembers).
   func includingParentFields(_ set: FieldSet, _ shape: MergeSchema) -> FieldSet {
     let (fields, rest): (MergeSchemaTable.StructFields?, MergeSchema) =
       switch shape {

@@ -95,7 +95,7 @@ private struct ValueComparer {
     if isEmpty { return compareLeaves(old, new) }
     guard let children = commonChildSchemas(old, new, shape) else {
       var difference = compareLeaves(old, new)
-      // A value without a schema can change between a map and a scalar, with all of its entries.
+      // A schemaless value may change between a map and a scalar, which adds or removes entries.
       if case .unknown = shape {
         let entries = compareMembers(
           old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: nil, of: .unknown)
@@ -125,8 +125,8 @@ private struct ValueComparer {
     }
   }
 
-  /// Returns how to descend into both values, or nil if they are compared atomically. A null
-  /// matches any form.
+  /// Returns the child schemas that both values share, or nil if the values are compared
+  /// atomically. A null value is compatible with any schema.
   private func commonChildSchemas(
     _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema
   ) -> FieldWalker.ChildSchemas? {
@@ -140,7 +140,7 @@ private struct ValueComparer {
   }
 
   private func nonNull(_ value: JSONValue?) -> JSONValue? {
-    // A bare nil would be a JSON null.
+    // Write `Optional.none`, because a `nil` literal would become a JSON null.
     value?.isNull ?? true ? Optional.none : value
   }
 

@@ -1,7 +1,6 @@
 import JSON
 
-/// Traverses a value according to its merge shape. Any value is accepted: one that does not match
-/// its shape is treated as atomic.
+/// Traverses a value according to its `MergeSchema`. A value that does not match is atomic.
 struct FieldWalker: Sendable {
   let shapes: MergeSchemaTable
 
@@ -15,7 +14,7 @@ struct FieldWalker: Sendable {
     case elements(keys: [MergeSchema.ListMapKey]?, of: MergeSchema)
   }
 
-  /// Returns the shapes of a value's children, or nil if the value is atomic.
+  /// Returns the schemas of a value's children, or nil if the value is atomic.
   func childSchemas(_ shape: MergeSchema, _ value: JSONValue) -> ChildSchemas? {
     switch (shape, value) {
     case (.fields(let index), .object): .members(shapes[index], of: .unknown)
@@ -27,7 +26,7 @@ struct FieldWalker: Sendable {
     }
   }
 
-  /// Returns whether the shape has separately managed parts, regardless of the value.
+  /// Returns whether the schema has separately managed parts, regardless of the value.
   func isGranular(_ shape: MergeSchema) -> Bool {
     switch shape {
     case .fields, .map, .set, .list: true

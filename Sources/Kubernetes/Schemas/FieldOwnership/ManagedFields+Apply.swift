@@ -85,7 +85,7 @@ extension ManagedFields {
       {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
         let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
-        // Kubernetes responds with 500, which makes clients retry a request that can never succeed.
+        // Use 400 for custom kinds. The 500 of Kubernetes makes clients retry an invalid request.
         throw kind.isCustom ? .badRequest(text) : .typeMismatch(text)
       }
     }

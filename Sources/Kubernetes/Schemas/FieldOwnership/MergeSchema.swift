@@ -37,7 +37,7 @@ indirect enum MergeSchema: Sendable {
   }
 }
 
-/// The merge shapes of all types, built once from the schema.
+/// The merge schemas of all types, built once from a `Schema`.
 struct MergeSchemaTable: Sendable {
   static let kubernetes = MergeSchemaTable(.kubernetes)
 
@@ -77,7 +77,7 @@ struct MergeSchemaTable: Sendable {
   private let indices: [String: MergeSchema.TypeIndex]
   /// The types of a custom kind. Their indices follow those of the built-in types.
   private var customTypes: [StructFields] = []
-  /// The shape of a custom kind's objects.
+  /// The merge schema of a custom kind's objects.
   var root: MergeSchema?
 
   init(_ schema: Schema) {

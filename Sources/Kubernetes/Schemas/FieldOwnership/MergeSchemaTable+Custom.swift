@@ -1,6 +1,6 @@
 import JSON
 
-/// Builds a custom kind's shapes from its structural schema (kube-openapi schemaconv).
+/// Builds a custom kind's merge schemas from its structural schema (kube-openapi schemaconv).
 extension MergeSchemaTable {
   init(customSchema schema: JSONObject) {
     self = .kubernetes

@@ -125,7 +125,7 @@ extension Command {
     }
   }
 
-  /// Inserts `--` before the service, because the flags after it belong to the command.
+  /// Inserts `--` before the service name, because later flags belong to the container's command.
   private static func insertingFlagTerminator(_ flags: FlagSet, in arguments: [String]) -> [String]
   {
     guard

@@ -153,7 +153,7 @@ struct ComposeInvocation: Sendable {
     return access
   }
 
-  /// Prints all findings, and throws if one is an error.
+  /// Prints the warnings and errors found in the Compose files, and throws if there is an error.
   func reportFindings(_ findings: [ComposeFinding]) throws {
     for finding in findings where !finding.isError { printError("warning: \(finding)") }
     let errors = findings.filter(\.isError)

@@ -35,7 +35,7 @@ extension DemoSession {
     try await create(.pod, workload.name, podTemplate(of: workload, restartPolicy: "Never"))
   }
 
-  /// Returns kubectl's arguments for `deploy`.
+  /// Returns the kubectl arguments that would create the workload as a Deployment.
   func kubectlArguments(toDeploy workload: DemoWorkload, replicas: Int) -> String {
     "create deployment \(workload.name) --replicas=\(replicas) \(imageAndScriptArguments(of: workload))"
   }

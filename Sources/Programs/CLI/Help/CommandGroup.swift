@@ -6,7 +6,7 @@ import Daemons
 /// One section of `keelson help`.
 struct CommandGroup {
   let title: String
-  /// The commands that get a line with their summary.
+  /// The commands that are listed with a summary.
   let common: [Command]
   let others: [Command]
 

@@ -150,8 +150,8 @@ enum ObjectCommand {
     if let notice = configuration.notice, !isQuiet { printError(notice) }
     let loop = try EventLoop()
     Signal.pipe.ignore()
-    // Other endpoints may belong to another cluster, whose writes this cluster's webhooks must not
-    // check.
+    // Do not use this host's cluster directory with `--endpoints`. They may belong to another
+    // cluster, whose writes must not go to this cluster's admission webhooks.
     let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
     let admission = APIServerAdmissionClient(values: values, directory: directory, loop: loop)
     return try loop.runBlocking {
@@ -169,7 +169,7 @@ enum ObjectCommand {
     }
   }
 
-  /// Returns the explanation of an error whose cause is that this host has no usable store.
+  /// Returns a clearer error if `error` occurred because this host has no usable store.
   private static func noLocalStoreError(
     _ error: StoreError, _ flags: FlagSet, directory: String
   ) -> (any Error)? {

@@ -15,7 +15,7 @@ struct ReadinessWaiter {
   let loop: EventLoop
 
   private static let pollIntervalMin = Duration.milliseconds(200)
-  /// Each explanation reads much of the cluster, so only this many are printed.
+  /// The maximum number of unready objects to diagnose. Each diagnosis reads much of the cluster.
   private static let explanationsMax = 10
 
   /// Returns 0 if all objects became ready. Returns 1 as soon as one fails, or after the timeout.

@@ -135,8 +135,8 @@ struct DockerfileAppLauncher {
   /// canary.
   private func followRollout(of image: String) async throws -> StepOutcome {
     let (deployment, rollout) = (application.deployment, application.rollout)
-    // Treat any status but 200 as no canary, because without the rollouts add-on a user with the
-    // `edit` role gets a 403.
+    // Treat any status other than 200 as "not a canary rollout". Without the rollouts add-on, a
+    // user with the `edit` role gets 403 instead of 404.
     let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var printed: Set<String> = []

@@ -13,7 +13,7 @@ import Transport
 struct RolloutSession {
   private let api: APIClient
   private let address: APIObjectReference
-  /// The Deployment's generation. An older status refers to an earlier rollout.
+  /// The Deployment's generation. A status with a lower one describes an earlier rollout.
   private let generation: Int64
 
   private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]

@@ -9,7 +9,7 @@ enum SnapshotBucketReader {
   ) throws -> [Bytes: Bytes] {
     let file = try snapshot.duplicate()
     let bolt = try BoltReader(size: try file.status().size) { offset, count in
-      // The reader reports a short read as a truncated file.
+      // Return no bytes on an error, which `BoltReader` reports as a truncated file.
       (try? file.read(count, at: offset)) ?? Bytes()
     }
     var (cursor, entries) = (try bolt.entries(of: bucket), [Bytes: Bytes]())

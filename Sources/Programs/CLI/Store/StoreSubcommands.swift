@@ -7,8 +7,8 @@ import Linux
 import StoreClient
 import StoreCommands
 
-/// Builds the subcommands of `keelson store` from the store client's commands: `lease grant`
-/// becomes a table `lease` with a row `grant`.
+/// Builds the subcommands of `keelson store` from the store client's commands. For example, `lease
+/// grant` becomes a command `lease` with a subcommand `grant`.
 enum StoreSubcommands {
   static var rows: [Command] {
     var rows: [Command] = []

@@ -31,7 +31,7 @@ struct SwarmInvocation: Sendable {
     if hasFailed { throw AlreadyReportedError() }
   }
 
-  /// Prints the findings, and throws if one of them is an error.
+  /// Prints the warnings and errors found in a Compose file, and throws if there is an error.
   func reportFindings(_ findings: [ComposeFinding]) throws {
     for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
     if findings.contains(where: \.isError) { throw AlreadyReportedError() }

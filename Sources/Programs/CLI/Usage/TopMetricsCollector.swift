@@ -52,7 +52,7 @@ struct TopMetricsCollector: Sendable {
     return objects
   }
 
-  /// Failed measurements are omitted, because requests are useful without them.
+  /// Fetches the measured usage. Errors are not fatal, because resource requests are useful alone.
   private func fetchUsage(_ collection: String, on nodes: Set<String>) async -> UsageMeasurements {
     var measured = UsageMeasurements()
     do {

@@ -1,6 +1,6 @@
 import Base
 
-/// A search of `keelson help --search`. It ignores ASCII case, and matches the start of a word.
+/// A query for `keelson help --search`. It ignores ASCII case, and matches the start of a word.
 public struct HelpSearch: Sendable {
   /// A manual page or a command.
   public struct Document: Sendable {

@@ -77,7 +77,7 @@ extension JSONValue {
     at(name).elements.compactMap(\.string)
   }
 
-  /// The object of a change or a step, as arguments for a command.
+  /// The command-line arguments that name the object of a history entry or an undo action.
   public var objectArguments: String {
     CommandReport.singleLine(
       memberText("object")

@@ -76,8 +76,7 @@ public struct NetworkSnapshot: Sendable {
       node: node, identity: .syntheticCoreDNSPod(at: [address]))
   }
 
-  /// Returns the service table row that a node's kernel should have, computed by the proxy's own
-  /// code.
+  /// Returns the Service rule that a node's kernel should have, computed with the proxy's own code.
   func expectedVirtualService(_ frontend: Frontend, of service: StoredObject, on node: String)
     -> VirtualService?
   {

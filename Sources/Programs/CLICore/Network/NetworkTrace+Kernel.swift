@@ -62,8 +62,8 @@ extension NetworkTrace {
     var count = 0
     for (server, port) in path.servers.prefix(Self.probedMax) where request.transport != .sctp {
       guard let node = server.node else { continue }
-      // A node's port may be a forwarding rule without a listening process. If test packets are
-      // sent, they decide the result.
+      // A port on a node may be forwarded by a rule and have no listening process. Skip this check
+      // for host ports, and if test packets will show whether the port works.
       if server.pod == nil, path.client.node != nil || snapshot.isHostPort(port, on: node) {
         continue
       }

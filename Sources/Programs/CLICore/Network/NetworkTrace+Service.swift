@@ -74,7 +74,7 @@ extension NetworkTrace {
     let rows = snapshot[.node].map(\.meta.name).lazy.compactMap { [snapshot] node in
       snapshot.expectedVirtualService(frontend, of: service, on: node).map { (node: node, row: $0) }
     }
-    // A cloud's load balancer sends its clients to a node that has endpoints.
+    // Prefer a node that has endpoints, as a cloud load balancer would.
     let serving = rows.first { $0.row.serves(client) } ?? rows.first
     let selected = entry ?? client.node ?? snapshot.announcers[address]
     let node = selected ?? serving?.node ?? ""

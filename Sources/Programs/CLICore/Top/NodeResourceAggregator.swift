@@ -44,8 +44,7 @@ struct NodeResourceAggregator {
     return notes
   }
 
-  /// Groups the totals that describe the same hardware. The disks of one host are distinguished by
-  /// their sizes.
+  /// Groups the node totals by host. For storage, different sizes count as different disks.
   private func groupsByHardware(of resource: TopResource) -> [[ResourceTotals]] {
     let groups = Dictionary(grouping: nodes) { node in
       switch resource {

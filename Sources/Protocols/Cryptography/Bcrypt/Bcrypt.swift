@@ -93,7 +93,7 @@ private struct Blowfish {
   /// The subkeys, and then four S-boxes of 256 words.
   private var state = Blowfish.initial
 
-  /// `key` has 18 words, of which a salt uses the first four.
+  /// Mixes a key of 18 words, and optionally the first four words of a salt, into the state.
   mutating func expandKey(_ key: [UInt32], salt: [UInt32]?) {
     for index in 0..<Self.subkeyCount { state[index] ^= key[index] }
     var block: (UInt32, UInt32) = (0, 0)

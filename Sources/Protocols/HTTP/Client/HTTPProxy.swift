@@ -1,6 +1,5 @@
 public import Base
 
-/// An HTTP proxy.
 public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
   /// The URL without credentials.
   public private(set) var url: URL

@@ -16,7 +16,7 @@ public struct HPACKDecoder: Sendable {
   /// The maximum header list size, as defined in RFC 9113 §6.5.2.
   public let listBytesMax: Int
   private var table: DynamicTable
-  /// Recently decoded blocks. Repeated calls send identical bytes.
+  /// Recently decoded blocks, cached because repeated requests often have identical header bytes.
   private var cache: [CachedBlock] = []
   private var nextEvictionIndex = 0
   /// Incremented whenever the dynamic table changes.

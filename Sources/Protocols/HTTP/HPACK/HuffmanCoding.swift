@@ -48,7 +48,7 @@ enum HuffmanCoding {
         offset += 1
       }
       if bits == 0 { return Bytes(text) }
-      // Padding of up to seven ones is greater than every code word of that length or shorter.
+      // Up to seven one bits at the end are padding. No code word that short consists only of ones.
       if offset == coded.count && bits < 8 && isPadding(window, bits) { return Bytes(text) }
       let (symbol, length) = table.lookUp(UInt32(truncatingIfNeeded: window >> 32))
       guard length <= bits, symbol < 256 else { throw .badHuffman }

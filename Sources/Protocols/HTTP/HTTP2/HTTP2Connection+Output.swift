@@ -75,8 +75,8 @@ extension HTTP2Connection {
     readyStreams.append(streams[slot].id)
   }
 
-  /// Records that a stream in `readyStreams` was closed. Its ID stays and is skipped until too many
-  /// stale IDs accumulate.
+  /// Records that a stream in `readyStreams` was closed. Its ID stays in the queue and is skipped;
+  /// the queue is compacted when it has too many such IDs.
   mutating func recordClosedStreamInReadyQueue() {
     staleReadyCount += 1
     guard staleReadyCount > 64, staleReadyCount > readyStreams.count / 2 else { return }

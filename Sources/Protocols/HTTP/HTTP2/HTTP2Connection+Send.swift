@@ -156,8 +156,8 @@ extension HTTP2Connection {
     ).write(into: &output)
     streams[slot].sendWindow -= bytes
     sendWindow -= bytes
-    // Increase the budgets, because the peer responds to data with a WINDOW_UPDATE for each read,
-    // and with PINGs to measure the connection.
+    // Allow the peer more control frames, because it responds to data with a WINDOW_UPDATE for each
+    // read, and with PINGs to measure the connection.
     controlBudget.replenish(4)
     windowUpdatesAllowed = min(
       windowUpdatesAllowed + bytes / Self.bytesPerUpdate, Self.windowUpdatesAllowedMax)

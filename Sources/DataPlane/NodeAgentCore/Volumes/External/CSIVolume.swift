@@ -21,7 +21,7 @@ public struct CSIVolume: Hashable, Sendable {
   private(set) var republishes = false
   private var groupPolicy: String?
 
-  /// Reads `spec.csi` of a PersistentVolume. `pod` is the desired pod.
+  /// Reads `spec.csi` of a PersistentVolume that `pod` mounts.
   init(persistent source: PodReader, of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     id = CSIVolumeID(
       driver: try source["driver"].requiredText(), handle: try source["volumeHandle"].requiredText()

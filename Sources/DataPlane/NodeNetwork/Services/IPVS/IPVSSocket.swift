@@ -7,7 +7,7 @@ struct IPVSSocket: ~Copyable {
   private let family: IPVSRequestBuilder
   private var socket: NetlinkSocket
 
-  /// Small enough for the socket buffer to hold an error for every command.
+  /// The maximum batch size. The socket buffer must be able to hold an error for every command.
   private static let batchCommandsMax = 128
 
   /// Loads the IPVS module. Throws `Errno.notFound` if the kernel does not have IPVS.

@@ -34,7 +34,7 @@ final class NFTablesBackend: ProxyBackend {
     }
   }
 
-  /// Nothing is drained, because conntrack keeps open connections on their endpoints.
+  /// Always nil. Endpoints need no draining, because conntrack preserves their open connections.
   var nextDue: Instant? { nil }
 
   func mayHaveDrifted() throws(ProxyFailure) -> Bool {

@@ -128,8 +128,8 @@ public final class ProxyProcess {
     switch effect {
     case .write(let update): applyKernelUpdate(update)
     case .revisionApplied(let revision):
-      // Log every sync only if the records come from a file, whose writer waits for this line. With
-      // a store, it would flood the log.
+      // Log every sync at info level only if the Services come from a file, because the file's
+      // writer waits for this message. With a store, it would flood the log.
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)

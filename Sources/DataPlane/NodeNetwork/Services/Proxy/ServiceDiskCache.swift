@@ -3,8 +3,8 @@ import EventLoop
 import Linux
 import NodeNetworkCore
 
-/// The proxy's disk cache. It saves the store's records, and provides them if the store is
-/// unavailable when the proxy starts. All file access runs on a worker thread.
+/// The proxy's disk cache of Services, endpoints and nodes. It is used if the store is unavailable
+/// when the proxy starts. All file access runs on a worker thread.
 final class ServiceDiskCache {
   private let path: String
   private let readPods: ProxySettings.PodReader
@@ -24,7 +24,7 @@ final class ServiceDiskCache {
 
   /// The store has this long to respond before the cache is used.
   private static let storeTimeout = Duration.seconds(2)
-  /// The longest time for which a change is not synced to disk, and the delay after a failure.
+  /// The longest delay before a change is synced to disk. It is also the retry delay.
   private static let syncDelay = Duration.seconds(5)
   private static let pollSecondsMax = 10
 

@@ -15,7 +15,7 @@ final class ClusterRoutes {
   private let mode: ProxyMode
   /// Nil if a CNI plugin routes between the nodes' pods.
   private let overlay: OverlayMode?
-  /// Whether routers between the nodes learn the pod ranges by BGP.
+  /// Whether routers between the nodes learn the pod CIDRs by BGP.
   private let usesRouters: Bool
   private var kernel: NetlinkSocket
 
@@ -61,7 +61,7 @@ final class ClusterRoutes {
     }
     if usesRouters {
       for address in nodes.values.compactMap({ $0.addresses.first(of: family) }) {
-        // A link-local next hop would also need its device.
+        // Ignore a link-local gateway, because a route through it would also need its interface.
         let gateway = kernel.route(to: address)?.gateway
         host.routers[address] = gateway?.isUnicast == true ? gateway : nil
       }

@@ -9,8 +9,7 @@ final class HostAddressMonitor: EventSource {
   private let notifications: NetlinkSocket
   private let onChange: () -> Void
 
-  /// The loop retains the source until `close`. Call `readAddresses` afterwards, so that no change
-  /// is missed.
+  /// Starts monitoring until `close`. Call `readAddresses` after this, so that no change is missed.
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(ProxyFailure) {
     self.loop = loop
     self.onChange = onChange

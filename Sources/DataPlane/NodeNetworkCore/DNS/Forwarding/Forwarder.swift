@@ -24,8 +24,8 @@ struct Forwarder {
     static let pendingLookups = 1000
     static let requests = 10_000
     static let requestsPerClient = 500
-    /// The number of requests that a namespace may have even if the global limits are reached, up
-    /// to twice those limits.
+    /// The number of requests that a namespace may have even if the global limits are reached, as
+    /// long as the totals are below twice those limits.
     static let reservedRequests = 100
     static let timeout = Duration.seconds(1)
     /// The timeout of the last attempt. With three upstreams, the timeouts add up to the C

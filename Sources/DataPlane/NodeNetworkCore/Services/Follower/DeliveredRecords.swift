@@ -2,7 +2,7 @@ import Base
 public import NetworkModel
 import Objects
 
-/// The records delivered to a consumer, used to convert a relist into changes.
+/// The network records last sent to a proxy or DNS server, used to turn a relist into changes.
 public struct DeliveredRecords: Sendable {
   private var records: [NetworkRecordKey: NetworkChange] = [:]
 

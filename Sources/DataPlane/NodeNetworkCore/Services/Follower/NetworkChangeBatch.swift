@@ -1,11 +1,10 @@
 public import Base
 public import NetworkModel
 
-/// Changes to the network records, in order. A consumer's first batch contains all records.
+/// Ordered changes to the records under `/network/`. The first batch contains all records.
 public struct NetworkChangeBatch: Hashable, Sendable {
   public var changes: [NetworkChange]
-  /// The store revision up to which the consumer is now in sync. For a file, its version, starting
-  /// at 1.
+  /// The store revision that this batch reaches. For a file, it counts the versions from 1.
   public var revision: Int64
   /// Whether a terminating pod is waiting for confirmation that this revision is in the kernel.
   public var wantsAcknowledgement: Bool

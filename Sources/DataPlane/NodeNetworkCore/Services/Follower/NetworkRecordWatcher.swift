@@ -92,8 +92,8 @@ public struct NetworkRecordWatcher: Core, Sendable {
     return batch
   }
 
-  /// An unparsable record is treated as deleted, so that all consumers agree regardless of when
-  /// they started.
+  /// Decodes a record. An unparsable one is treated as deleted, so that all watchers agree
+  /// regardless of when they started.
   private static func decode(
     _ value: Bytes?, at key: NetworkRecordKey, _ effects: inout [Effect]
   ) -> NetworkChange {

@@ -18,7 +18,7 @@ public struct ExternalIPRouting: Sendable {
   /// The number of the table, which is also its route's `proto` and its rules' priority.
   private static let mark: UInt8 = 108
 
-  /// Plans incremental changes to a table that the kernel already has.
+  /// Plans incremental changes. The kernel must already be in sync with the previous service table.
   public init(_ changes: [ServiceTableChange]) {
     for change in changes {
       let old = change.old.flatMap { Self.rule(for: change.frontend, $0) }

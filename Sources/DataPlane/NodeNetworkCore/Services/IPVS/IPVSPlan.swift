@@ -71,7 +71,7 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// Plans incremental changes to a table that the kernel already has.
+  /// Plans incremental changes. The kernel must already be in sync with the previous service table.
   public mutating func apply(_ changes: [ServiceTableChange], now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for change in changes {

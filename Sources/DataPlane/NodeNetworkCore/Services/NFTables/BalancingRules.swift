@@ -11,8 +11,8 @@ import Netlink
 /// A verdict map could jump directly to that rule, but the kernel checks the entire map for loops
 /// on each insertion, so the cost of a change would grow with the table size.
 enum BalancingRules {
-  // With a capacity, the kernel allocates a set's hash table once: 10 MiB for these two. Growing
-  // them incrementally would make a full load three times as expensive.
+  // A declared capacity makes the kernel allocate a set's hash table once: 10 MiB for these two
+  // sets. Growing them incrementally would make loading all Services three times as expensive.
 
   static let served = NFTSet("services", key: FrontendKey.current, capacity: 190_000)
   static let endpoints = NFTSet(

@@ -12,8 +12,8 @@ enum DNSRateLimitRules {
     "dns-servers", key: [.destinationAddress], capacity: 65536, isDynamic: true)
   /// The queries per second of one pod that always pass.
   private static let reserve: UInt32 = 1000
-  /// The additional queries per second shared by all pods. It is above a namespace's limit, so that
-  /// the server detects and reports an excess.
+  /// The additional queries per second that all pods share. It is above the DNS server's limit for
+  /// one namespace, so that the server can detect and report a namespace that exceeds that limit.
   private static let shared = UInt32(2 * NameServer.queriesPerSecond)
   /// The burst size in packets: about a fifth of what the socket's buffer holds.
   private static let burst: UInt32 = 1000

@@ -8,8 +8,8 @@ enum FrontendKey {
   /// The frontend that a packet was addressed to before destination NAT.
   static let original: [NFTField] = [.originalAddress, .transport, .originalPort]
 
-  /// Returns the rules for connections whose original frontend is in a set. The kernel needs only
-  /// one rule, but `nft` could not load that rule from a saved ruleset.
+  /// Returns one rule per protocol for connections whose original frontend is in a set. A single
+  /// rule would work in the kernel, but `nft` could not load it from a saved ruleset.
   static func rules(originallyIn set: NFTSet, _ action: NFTStatement) -> [NFTRule] {
     IPProtocol.allCases.map { [.transport($0), .isMember(original, in: set), action] }
   }

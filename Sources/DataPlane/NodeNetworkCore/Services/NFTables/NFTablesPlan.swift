@@ -1,10 +1,10 @@
 import Base
 public import Netlink
 
-/// The proxy's nftables table for a flat table of services.
+/// Converts a node's service table into the proxy's nftables rules and set elements.
 ///
-/// In both modes, the table rejects connections and performs source NAT. In nftables mode, it also
-/// selects endpoints. Each row maps to set elements that depend only on that row.
+/// In both proxy modes, the rules reject connections and perform source NAT. In nftables mode, they
+/// also select endpoints. The set elements of a row depend only on that row.
 public struct NFTablesPlan: Sendable {
   private let network: NodeNetworkSettings
   private let mode: ProxyMode

@@ -20,8 +20,8 @@ public struct ProxyCore: Core, Sendable {
   private var pending = PendingKernelChanges()
   private var inFlight: (changes: PendingKernelChanges, findsDrift: Bool)?
   private var drainDue: Instant?
-  /// The revisions applied by the kernel and by the node's ingress, if any. A terminating pod must
-  /// be removed from both.
+  /// The store revisions that the kernel and the node's haproxy, if any, have applied. A
+  /// terminating pod waits until both have dropped its endpoint.
   private var drained = (kernel: Int64(0), ingress: Int64.max)
   private var reporter: LeasedStatusReporter<ProxyReport>
   private var calls: UInt64 = 0
@@ -77,7 +77,7 @@ public struct ProxyCore: Core, Sendable {
 
   private enum KernelState {
     case unlisted
-    /// `wasCurrent` is true for the first attempt after the kernel rejected a change.
+    /// The kernel needs a full sync. `wasCurrent` is true just after an incremental change failed.
     case unknown(failures: Int, retry: Instant, wasCurrent: Bool)
     case current(checkDue: Instant)
   }
@@ -118,8 +118,8 @@ public struct ProxyCore: Core, Sendable {
       return effects.append(stopDeadline <= now ? .stopped : .wake(stopDeadline))
     }
     if inFlight == nil, let update = nextUpdate(now: now) { effects.append(.write(update)) }
-    // A report without a failure means that the proxy works, so wait for the first outcome before
-    // reporting.
+    // Wait for the result of the first sync, because a status report without a failure means that
+    // the proxy works.
     let shouldReport =
       configuration.hasStore && !usesCache && (notReadyReason == nil || report.failure != nil)
     if shouldReport, let call = reporter.nextCall(now: now) { send(call, &effects) }

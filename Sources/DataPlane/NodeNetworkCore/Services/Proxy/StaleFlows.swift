@@ -7,7 +7,7 @@ public import Base
 /// Service had one.
 public struct StaleFlows: Sendable {
   let rows: [Frontend: VirtualService]
-  /// The frontends whose changes may have left stale flows. Some may no longer have a row.
+  /// The frontends whose changes may have left stale flows. Some may have been deleted.
   let candidates: Set<Frontend>
   /// The networks in which all flows are checked. Empty unless changes may have been missed, such
   /// as after a restart.
@@ -24,8 +24,8 @@ public struct StaleFlows: Sendable {
       return false
     }
     if let row { return !row.backends.contains(responder) }
-    // The Service's deletion may have been missed. Keep translations by other programs, such as
-    // host ports.
+    // No Service has this destination, but one may have been deleted unnoticed. Keep flows that
+    // other programs translated, such as those to host ports.
     let wasNodePort =
       Self.nodePorts.contains(destination.port) && network.clusterRange.contains(responder.address)
     return responder != destination

@@ -104,7 +104,7 @@ public struct RoutePlan: Sendable {
 
   private mutating func planPodRoutes(of nodes: [String: NodeRecord]) {
     let selection = PeerSelection(among: nodes, network: network, hostAddresses: host.addresses) {
-      // A WireGuard route has no gateway, so only the route to the node identifies the peer.
+      // With WireGuard, a pod route has no gateway, so also check the route to the node's address.
       existing.contains(.route(route(to: $0.podRange, via: $0)))
         && (host.overlay != .wireguard || existing.contains(.route(tunnelRoute(to: $0))))
     }

@@ -7,14 +7,14 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
   case neighbour(Neighbour)
   case rule(RoutingRule)
 
-  /// Identifies the proxy's entries: the routes' `proto` and metric, and the number of its table
-  /// and rule. It is the ASCII code of k.
+  /// The number that identifies the proxy's entries. It is used as the `proto` and metric of
+  /// routes, and as the table number and rule priority. It is the ASCII code of k.
   static let mark: UInt8 = 107
 
   /// The priority of the rules that send the cluster's own ranges to the main table.
   static let mainRulePriority: UInt32 = 106
 
-  /// Whether the cluster also works without the entry, unless the host uses policy routing.
+  /// Whether the entry is needed only on a host that uses policy routing.
   public var isOptional: Bool {
     guard case .rule(let rule) = self, case .toRange = rule.selector else { return false }
     return rule.table == NetworkRoute.mainTable && rule.priority == Self.mainRulePriority

@@ -53,8 +53,8 @@ public struct Tunnel: Equatable, Sendable {
     family == .v4 ? .v4(node) : .linkLocal(UInt64(node.bits))
   }
 
-  /// Lists the tables in which VXLAN needs an entry for each node. IPv6 uses the forwarding entry
-  /// of IPv4.
+  /// Returns the neighbor tables in which VXLAN needs an entry for each node. IPv6 needs no
+  /// forwarding database entry, because it shares that of IPv4.
   public static func neighbourTables(for family: IPFamily) -> [Neighbour.Table] {
     family == .v4 ? [.arp, .forwarding] : [.discovery]
   }

@@ -12,7 +12,7 @@ import Objects
 public struct NodeServiceTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
-  /// Receives the name of the Service whose rows are being computed.
+  /// Holds the name of the Service that is being processed, for crash reports.
   let crashContext = CrashContext()
   private var topologies: [NodeTopology]
   private let node: String
@@ -43,7 +43,7 @@ public struct NodeServiceTable: Sendable {
 
   var networks: [NodeNetworkSettings] { topologies.map(\.network) }
 
-  /// Messages about the first Services that are served only in part.
+  /// Messages about the first ten Services that are too large to be served completely.
   var problems: [String] {
     truncated.sorted().prefix(10).map {
       "service \($0.namespace)/\($0.name) is too large and is only partly served; split "

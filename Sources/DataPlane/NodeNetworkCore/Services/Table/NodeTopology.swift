@@ -40,15 +40,15 @@ struct NodeTopology {
     return exchange(&hostAddresses, with: addresses) != addresses
   }
 
-  /// The limits of one Service. Its rows are the product of its ports and addresses, and all
-  /// Services share the capacity of the kernel's sets.
+  /// The size limits of one Service. They are needed because it has a frontend for each pair of
+  /// address and port, and all Services share the capacity of the kernel's sets.
   static let frontendsMax = 50_000
   static let backendsMax = 250_000
   /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
   static let sourceRangesMax = 5_000
 
-  /// Returns a Service's claims on this node. Rows beyond the limits are omitted, and `isTruncated`
-  /// is set.
+  /// Returns the frontends that a Service requests on this node. Those beyond the size limits are
+  /// omitted, and `isTruncated` is set.
   func frontendCandidates(
     of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord],
     isTruncated: inout Bool
@@ -97,8 +97,8 @@ struct NodeTopology {
     let address = frontend.endpoint.address
     switch row.kind {
     case .clusterIP:
-      // The node's DNS server listens on this address, unless a user has replaced it with another
-      // Service.
+      // Do not reject traffic to the DNS address if its Service has no endpoints, because the
+      // node's own DNS server listens there.
       let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
       return network.isServiceAddress(address) && !(isNameServer && row.backends.isEmpty)
     case .nodePort: return isUsableAddress(address)
@@ -186,7 +186,7 @@ struct NodeTopology {
       kind, backends: [], affinitySeconds: service.affinitySeconds,
       keepsClientAddress: kind != .clusterIP && policy == .local)
     if let weights = service.weights {
-      // Apply traffic distribution within each group, so that it cannot change the groups' shares.
+      // Apply `trafficDistribution` within each weighted group, so that the weights still hold.
       let groups = Dictionary(grouping: selected, by: \.group)
       row.weights = weights.endpointWeights(
         over: groups.mapValues { Set(Self.nearestCandidates($0, by: distribution).map(\.backend)) })

@@ -5,7 +5,7 @@ import Objects
 /// Checks that each default is valid for its own schema and has no fields that would be pruned.
 struct DefaultsValidator: SchemaWalker {
   var findings: FieldErrorCollector
-  /// All defaults of a schema share the budgets that one object has for its values and rules.
+  /// All defaults of a schema share these validators, and so the cost limits of a single object.
   private var values = ValueValidator()
   private var rules = RuleEvaluator()
 
@@ -33,7 +33,7 @@ struct DefaultsValidator: SchemaWalker {
     }
   }
 
-  /// Validates one default. In metadata, which ObjectMeta's schema prunes, unknown fields are fine.
+  /// Validates one default. Unknown fields are allowed in metadata, which is pruned separately.
   private mutating func checkDefaultValue(
     _ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool
   ) {

@@ -120,7 +120,7 @@ struct RuleDefinitionValidator: SchemaWalker {
     }
   }
 
-  /// Returns whether the rejection is an error, which it is unless the expression is tolerated.
+  /// Records an invalid expression. Returns whether to report it: false if it is in `tolerated`.
   private mutating func recordRejection(_ expression: String) -> Bool {
     rejectedExpressions.insert(expression)
     return !tolerated.contains(expression)

@@ -99,8 +99,8 @@ struct StructuralSchemaValidator: SchemaWalker {
 
   // MARK: - Branches
 
-  /// A branch may specify types only as `anyOf: [integer, string]`, either on a node or in the
-  /// first entry of its `allOf`.
+  /// Checks the schemas under `allOf`, `anyOf`, `oneOf` and `not`. They may specify types only as
+  /// `anyOf: [integer, string]`, either directly or in the first entry of `allOf`.
   private mutating func checkLogicalJunctors(
     of schema: JSONObject, mayBeIntOrString: Bool, isBranch: Bool = false
   ) {
@@ -146,8 +146,8 @@ struct StructuralSchemaValidator: SchemaWalker {
     }
   }
 
-  /// A branch of the root may reference only fields that are declared outside it. Kubernetes does
-  /// not require this of deeper branches, and definitions rely on that.
+  /// Checks that the root's `allOf`, `anyOf`, `oneOf` and `not` refer only to fields declared
+  /// outside them. Kubernetes does not require this below the root, and existing CRDs rely on that.
   private mutating func checkFieldsAreDeclared(
     _ branch: JSONObject, at location: String, in schema: JSONObject?
   ) {

@@ -50,7 +50,7 @@ struct RuleTypeInfo {
       guard let entry = Self(entries, name: name + ".@elem") else { return nil }
       let count =
         schema.countKeyword("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
-      // A schema cannot bound keys. Kubernetes counts them as empty, and definitions rely on that.
+      // A schema cannot limit key lengths. Kubernetes assumes 0, and existing CRDs rely on that.
       let bound = SizeBound(count: count, item: entry.bound, key: SizeBound(count: 0))
       self.init(.map(.string, entry.type), bound, bytesMin: 2)
     }

@@ -8,8 +8,8 @@ import Regex
 struct ValueValidator {
   /// The collected errors. Their paths are relative to the checked value, as in the messages.
   private var findings = FieldErrorCollector()
-  /// The remaining steps for all values. The cost of branches and patterns is the product of the
-  /// sizes of schema and value. One step is one instruction of a pattern or one byte of a value.
+  /// The remaining work for all values, in pattern instructions or value bytes. It is limited
+  /// because patterns and `anyOf` or `oneOf` cost the schema's size times the value's size.
   private var budget = 50_000_000
   private static let stepsPerValue = 16
   private static let stepsPerError = 128

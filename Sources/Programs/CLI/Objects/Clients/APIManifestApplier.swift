@@ -42,7 +42,7 @@ struct APIManifestApplier {
     }
   }
 
-  /// Returns the rejections in a dry run, except those that an earlier manifest may resolve.
+  /// Returns the errors from a dry run, except those that applying an earlier manifest may fix.
   private func dryRunProblems(of manifests: [Manifest]) async throws -> [ManifestProblem] {
     var problems: [ManifestProblem] = []
     var changedPrerequisites: Set<ObjectKey> = []

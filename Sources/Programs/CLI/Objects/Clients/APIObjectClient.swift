@@ -13,7 +13,7 @@ import Transport
 
 /// Runs object commands through the API, with the permissions of a kubeconfig's user.
 ///
-/// A response with an error status is thrown as `Rejection.denied`.
+/// A response with an error status is thrown as `WriteRejection.denied`.
 struct APIObjectClient: ObjectClient {
   let client: APIClient
   let namespace: String
@@ -134,7 +134,7 @@ struct APIObjectClient: ObjectClient {
     return (try JSONValue(response: response.body, status: Int(response.status.rawValue)), warnings)
   }
 
-  /// Sends a request that Kubernetes and earlier releases do not serve.
+  /// Sends a request to an endpoint that Kubernetes and older Keelson servers do not have.
   private func sendKeelsonOnlyRequest(_ method: Bytes, _ path: String, _ body: JSONValue? = .none)
     async throws -> JSONValue
   {

@@ -43,7 +43,7 @@ struct Diagnosis {
   let sentence: String
   /// The scheduler's result for each node.
   let details: String
-  /// Whether the sentence names the cause of a problem.
+  /// Whether the explanation names the cause of a problem.
   let hasCause: Bool
 }
 
@@ -57,8 +57,8 @@ extension ObjectClient {
   /// Parses the operands that name resources and objects.
   func parseResourceArgument(_ operands: [String]) async throws -> ResourceArgument {
     let names = operands.first?.split(byte: ",") ?? []
-    // Definitions can be megabytes long, so they are read only for a kind that is not built in.
-    // Custom kinds may be in the category `all`.
+    // Try the built-in kinds first, because CRDs can be megabytes long. The category `all` always
+    // needs the CRDs, because it may include custom kinds.
     do throws(ResourceArgument.Failure) {
       if !names.contains("all") { return try ResourceArgument(operands) }
     } catch .unknown {
@@ -85,6 +85,6 @@ extension ResourceArgument {
 }
 
 extension Duration {
-  /// The interval between two reads of an object, after a wait of this length.
+  /// The polling interval after waiting for this long: a tenth of it, from 20 ms to 1 s.
   var pollInterval: Duration { min(max(self / 10, .milliseconds(20)), .seconds(1)) }
 }

@@ -107,7 +107,7 @@ struct StoreObjectClient: ObjectClient {
     throw ObjectCommandError.conflict(key)
   }
 
-  /// Reads what would be deleted with a namespace or a definition, because it may be protected.
+  /// Reads the objects that would be deleted with a namespace or CRD, to check their protection.
   private func readContainedObjects(of key: ObjectKey, into view: inout ClusterView) async throws {
     if key.kind == .namespace {
       let found = try await access.list(.customResourceDefinition, in: nil, skipsUnreadable: true)
@@ -120,8 +120,8 @@ struct StoreObjectClient: ObjectClient {
     }
   }
 
-  /// Builds the transaction for a write. Returns nil if the write needed admission by an API
-  /// server, which found it outdated.
+  /// Builds the transaction for a write. Returns nil if the write was sent to an API server for
+  /// admission, and that server found that it was based on outdated objects.
   private func transaction(for step: WriteStep, in view: ClusterView) async throws
     -> ObjectTransaction?
   {

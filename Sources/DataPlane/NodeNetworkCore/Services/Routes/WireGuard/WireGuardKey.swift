@@ -6,7 +6,7 @@ public struct WireGuardKey: Hashable, Sendable, CustomStringConvertible {
   let bytes: Bytes
 
   public static let byteCount = 32
-  /// The Node annotation that holds the key in the file of `--table`.
+  /// The Node annotation that holds the key when the proxy reads a `--table` file, not the store.
   public static let annotation = "keelson.dev/wireguard-public-key"
   private static let prefix = Bytes("/network/wireguard/")
 
