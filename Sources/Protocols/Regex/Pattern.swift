@@ -14,7 +14,7 @@ public struct Pattern: Sendable {
     program = try RegexProgram(try parser.parse(), of: text)
   }
 
-  /// The number of instructions, which bounds the steps of a search per character.
+  /// The number of compiled instructions. A search visits each at most once per character.
   public var size: Int { program.instructions.count }
 
   /// Returns whether any part of the text matches.
@@ -23,8 +23,8 @@ public struct Pattern: Sendable {
     return matches(in: text, budget: &budget)
   }
 
-  /// Like `matches(in:)`, but subtracts its steps from `budget`. If the budget becomes negative,
-  /// the search aborts and its result is meaningless.
+  /// Like `matches(in:)`, but subtracts the number of visited instructions from `budget`. If the
+  /// budget becomes negative, the search aborts and its result is meaningless.
   public func matches(in text: Bytes, budget: inout Int) -> Bool {
     var search = RegexSearch<NoCaptures>(program, in: text)
     // Subtract the setup cost of the search, which clears one word for each instruction.

@@ -5,8 +5,8 @@ import Base
 struct RegexSearch<Captures: CaptureStorage> {
   private let program: RegexProgram
   private let text: Bytes
-  /// The round in which each instruction was last visited. A second visit in the same round is
-  /// redundant.
+  /// For each instruction, the value of `round` at its last visit. `round` advances with each text
+  /// position, and a second visit at the same position is redundant.
   private var lastVisitedRound: [Int]
   private var round = 0
   private var pending: [Thread] = []
@@ -48,8 +48,8 @@ struct RegexSearch<Captures: CaptureStorage> {
     return found
   }
 
-  /// Returns the leftmost match at or after an offset. With `acceptsAnyMatch`, returns the first
-  /// match found.
+  /// Returns the leftmost match at or after an offset. With `acceptsAnyMatch`, it stops as soon as
+  /// any thread matches, even if that is not the preferred match.
   mutating func find(from first: Int, acceptsAnyMatch: Bool) -> Match? {
     var threads: [Thread] = []
     var following: [Thread] = []

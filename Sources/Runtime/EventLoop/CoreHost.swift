@@ -10,8 +10,8 @@ internal import Linux
 /// The code that runs for each event is inlinable, so that other modules can specialize it for the
 /// state machine's types, which halves its cost.
 public final class CoreHost<HostedCore: Core & ~Copyable> {
-  /// The state machine, for access between calls of `step`: to query its state, or to give it
-  /// resources, such as a file instead of memory.
+  /// The hosted state machine. Between calls of `step`, callers may query it, or give it a resource
+  /// such as a memory-mapped file.
   public var core: HostedCore {
     @inlinable _read { yield storedCore }
     @inlinable _modify { yield &storedCore }
@@ -27,7 +27,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
   @usableFromInline var isClosed = false
   private var timer: (timer: LoopTimer, due: Instant)?
 
-  /// The maximum number of events or effects for which array capacity is retained between steps.
+  /// The maximum array capacity for events or effects that is retained between calls of `step`.
   @inlinable static var retainedCapacity: Int { 1_024 }
 
   public init(_ core: consuming HostedCore, on loop: EventLoop) {
@@ -80,8 +80,8 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")
     }
-    // Swap the arrays out, so that events caused synchronously by effects are queued for the next
-    // step.
+    // Swap the arrays out, so that events that an effect causes synchronously are queued for the
+    // next call of `step`.
     var (batch, stepEffects) = ([HostedCore.Event](), [HostedCore.Effect]())
     swap(&batch, &events)
     swap(&stepEffects, &effects)
@@ -89,7 +89,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     storedCore.step(batch, at: startedAt, into: &stepEffects)
     if let onStep { onStep(elapsed(since: startedAt.instant)) }
     for effect in stepEffects { perform(effect) }
-    // Reuse the arrays' capacity, unless an unusually large step has grown them.
+    // Reuse the arrays' capacity, unless an unusually large batch has grown them.
     batch.removeAll(keepingCapacity: batch.count <= Self.retainedCapacity)
     stepEffects.removeAll(keepingCapacity: stepEffects.count <= Self.retainedCapacity)
     if events.isEmpty { swap(&batch, &events) }

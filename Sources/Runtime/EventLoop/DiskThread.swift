@@ -93,7 +93,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     }
   }
 
-  /// Returns the time spent in writes since the previous call, without syncs.
+  /// Returns the time spent in writes since the previous call, excluding the time spent in syncs.
   public func takeWriteTime() -> Duration {
     .nanoseconds(writeNanoseconds.exchange(0, ordering: .relaxed))
   }

@@ -4,7 +4,7 @@ internal import Linux
 /// Identifies a timer of an event loop.
 public struct LoopTimer: Hashable, Sendable {
   let number: UInt64
-  /// The index of the slot that holds its body while it is scheduled.
+  /// The index of the `TimerQueue` slot that holds the timer's closure while it is scheduled.
   let slot: Int
 }
 
@@ -22,7 +22,7 @@ struct TimerQueue {
   }
 
   private struct Slot {
-    /// The number of the timer in this slot, or 0 if the slot is free.
+    /// The sequence number of the timer in this slot, or 0 if the slot is free.
     var number: UInt64
     var deadline: Instant
     var body: ClosureBox?

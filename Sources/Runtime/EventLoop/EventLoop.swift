@@ -65,7 +65,7 @@ struct ClosureBox {
 
   private enum IterationLimits {
     static let readBytes = 64 << 10
-    /// The maximum rounds of work submitted by other work before descriptors are polled again.
+    /// How many times one iteration drains the queue of submitted work before it polls again.
     static let roundsPerIteration = 16
   }
 

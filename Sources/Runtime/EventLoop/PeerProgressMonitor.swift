@@ -42,7 +42,7 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   /// TCP receive window reopens in steps of up to a sixteenth of the receive buffer.
   public static let readTimeout = Duration.seconds(60)
 
-  /// If `progress` is nil, previously acknowledged bytes count as progress at the first check.
+  /// Starts monitoring. Without `progress`, the first check counts all acknowledged bytes as new.
   public init(_ progress: SendProgress? = nil, at now: Instant) {
     acknowledgedCount = progress?.acknowledgedCount ?? 0
     lastProgressAt = now

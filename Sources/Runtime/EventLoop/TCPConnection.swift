@@ -269,7 +269,7 @@ public final class TCPConnection: EventSource {
   private func updateReadInterest() {
     switch state {
     case .open: setInterest(.readable, !isReadingPaused && !hasPeerClosed)
-    // Input is drained without the delegate, so that the connection closes cleanly.
+    // Keep reading and discard the input, because unread input would turn the close into a reset.
     case .flushing, .lingering: setInterest(.readable, !hasPeerClosed)
     case .connecting, .closed: break
     }
@@ -417,7 +417,7 @@ public final class TCPConnection: EventSource {
   }
 
   private func drainInput() {
-    // After the last byte, the kernel reports the connection error, which is already known.
+    // Ignore the error that follows the last byte, because the close reason is already known.
     // Safety: as in `readAvailableInput`.
     while let count = try? unsafe socket.receive(into: loop.readBuffer), count > 0 {
       delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)

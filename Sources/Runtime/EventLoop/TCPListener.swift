@@ -19,9 +19,9 @@ public final class TCPListener: EventSource {
   /// Called for each connection that is closed for lack of descriptors.
   public var onRejection: () -> Void = {}
 
-  /// The priority of a listener when file descriptors run low. The raw value is the number of
-  /// quarters of the reserved descriptors that the listener may not use, so listeners with higher
-  /// values stop accepting first.
+  /// The priority of a listener when file descriptors run low. The process reserves some
+  /// descriptors, and a listener must leave `rawValue` quarters of that reserve free. Listeners
+  /// with higher values therefore stop accepting first.
   public enum Priority: UInt64, Sendable {
     case client = 4
     case health = 3

@@ -17,7 +17,7 @@ struct ClientConnection {
     /// Reads a backup.
     case backup
     case script
-    /// The response is ignored.
+    /// No client waits for the response, so it is ignored.
     case unowned
   }
 

@@ -71,7 +71,7 @@ final class DisasterRecoveryScenario {
     checkRecoveredState(Self.expectedKeyValues(at: restoredRevision, events), after: last)
   }
 
-  /// Returns the backup's revision.
+  /// Restores the cluster from the saved backup, and returns the backup's revision.
   private func restoreFromBackup() throws -> Int64 {
     let file = backup ?? Bytes()
     let reader = try BoltReader(size: UInt64(file.count)) { file.dropFirst(Int($0)).prefix($1) }

@@ -12,9 +12,9 @@ import StoreServerCore
 final class SimulatedAdministrator {
   private enum ReplacementStep: Equatable {
     case choose
-    /// The disk was copied with the log ending at this index. The copy is restored later.
+    /// The member's disk was copied when its log ended at this index. The copy is restored later.
     case rollBack(logEnd: LogIndex)
-    /// The member must be rejected by its peers, and then requests its own replacement.
+    /// The member's peers are expected to reject it, after which it requests its own replacement.
     case rebuild
     case remove
     /// A member that was removed while running must stop by itself.

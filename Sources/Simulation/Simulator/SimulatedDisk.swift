@@ -40,7 +40,7 @@ final class SimulatedDisk: Disk {
     /// arbitrary subset of them is on disk.
     func failSync(_ random: inout PRNG) {
       persistRandomSectors(&random)
-      // Names and lengths are in the file system's journal, which is unaffected.
+      // The file's length still becomes durable, because it is stored in the file system's journal.
       if durable.count != current.count { setDurableLength(current.count) }
     }
 
@@ -126,7 +126,7 @@ final class SimulatedDisk: Disk {
   /// The number of upcoming syncs that fail, each persisting an arbitrary subset of its data.
   var syncsToFail = 0
   var misbehavior: StoreSimulation.EnvironmentBug?
-  /// The earlier state of the disk that `diskSwapped` restores.
+  /// The earlier state of the disk, which `EnvironmentBug.diskSwapped` restores.
   private var earlySnapshot: [String: Directory]?
   private var crashes = 0
   /// The number of operations after which a recovery fails, simulating a crash during recovery.

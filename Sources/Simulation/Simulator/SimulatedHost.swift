@@ -12,7 +12,7 @@ final class SimulatedHost {
   var disk: SimulatedDisk
   var configuration: MemberConfiguration
   var member: StoreMember?
-  /// Runs instead of the member while the checkpoint is damaged.
+  /// The repair that runs in place of the member while the member's checkpoint is damaged.
   var repair: CheckpointRepair?
   /// Incremented on each start and exit, so that events scheduled for an earlier process are
   /// ignored.

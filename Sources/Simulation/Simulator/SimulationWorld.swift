@@ -50,7 +50,7 @@ final class SimulationWorld {
   var hosts: [SimulatedHost]
   var links: [[SimulatedLink]]
   var connections: [ClientConnection] = []
-  /// The clients of users, watchers, processes, nodes and observers, one per incarnation.
+  /// The store clients of users, watchers, processes, nodes and observers. Each restart adds one.
   var clients: [SimulatedClient] = []
   /// The deliberate bug that is enabled in every client.
   var clientBug: ClientPlantedBug?

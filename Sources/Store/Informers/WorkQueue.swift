@@ -7,8 +7,8 @@ public import Base
 ///                     ^                     (added meanwhile: queued again)  |
 ///                     +------------------------------------------------------+
 ///
-/// A key is never planned concurrently, and never before the informers have observed the writes of
-/// its last plan. If it is added any number of times meanwhile, it is planned once more.
+/// A key is reconciled ("planned") by one caller at a time, and only after the informers have seen
+/// the writes of its last plan. If it is added meanwhile, however often, it is planned once more.
 public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// A revision that an informer must reach before a key is planned again.
   public struct RequiredRevision: Equatable, Sendable {
@@ -28,7 +28,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   private enum KeyState: Hashable {
     case idle, queued, planning
-    /// The number of required revisions and pauses that the key is still waiting for.
+    /// The key is waiting for this many conditions: informers to catch up, or a pause to end.
     case awaitingSync(Int)
   }
 
@@ -123,7 +123,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// Returns the next key to plan. It stays in progress until `finish`.
+  /// Returns the next key to plan. It stays in progress until `finishProcessing`.
   public mutating func dequeue() -> Key? {
     guard let key = ready.popFirst() else { return nil }
     guard var entry = entries[key], entry.state == .queued else {
@@ -211,7 +211,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     return nextNumber
   }
 
-  /// The time at which `runTimers` must next be called. It may be earlier than necessary.
+  /// The time at which `fireDueTimers` must next be called. It may be earlier than necessary.
   public var nextDue: Instant? {
     guard let pause = pauses.first?.due else { return timers.first?.due }
     return min(pause, timers.first?.due ?? pause)

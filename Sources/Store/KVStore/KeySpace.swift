@@ -181,7 +181,7 @@ extension KeySpace {
     try rejectIfCorruptAlarm()
     try rejectIfNoSpaceAlarm()
     try RequestValidator.validate(request)
-    // As recorded from etcd: outside a Txn, a missing lease is reported before a missing key.
+    // As in etcd, a put outside a Txn reports a missing lease before a missing key.
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
     try checkCanApply(request)
     var write = startWrite(command)

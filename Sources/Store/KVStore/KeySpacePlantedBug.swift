@@ -10,7 +10,7 @@ public enum KeySpacePlantedBug: String, PlantableBug {
   case leasedKeysForgotten = "leased-keys-forgotten"
   /// A renewal is acknowledged but has no effect.
   case renewalIgnored = "renewal-ignored"
-  /// A watcher that is catching up skips the revision after each batch.
+  /// A watcher that is catching up skips one revision after each batch of events.
   case lateWatcherSkips = "late-watcher-skips"
   /// A watch gets a progress notification for a revision before its start.
   case progressBeforeStart = "progress-before-start"

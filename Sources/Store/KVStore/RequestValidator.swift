@@ -26,7 +26,7 @@ public enum RequestValidator {
     return request
   }
 
-  /// `operationsMax` is `--max-txn-ops`.
+  /// Decodes and validates a Txn. `operationsMax` is `--max-txn-ops`.
   public static func decodeValidTransaction(
     _ body: Bytes, operationsMax: Int = Limits.transactionOperationsMax
   ) throws(KVError) -> TxnRequest {

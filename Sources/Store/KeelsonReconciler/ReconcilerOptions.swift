@@ -46,7 +46,7 @@ public struct ReconcilerOptions: Sendable {
     public let fields: [(name: String, value: String)]
   }
 
-  /// Whether a free port replaces the port of `metricsAddress` if that is in use.
+  /// Whether to listen on any free port if the port of `metricsAddress` is in use.
   var fallsBackToFreePort = false
 
   public init(desired: String, actual: String) {

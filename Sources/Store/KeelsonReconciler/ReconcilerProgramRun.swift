@@ -77,7 +77,7 @@ final class ReconcilerProgramRun {
     try? Process.signalGroup(process.pid, .terminate)
     killTimer = loop.schedule(after: gracePeriod) { [self] in
       ChildProcessSessions.killSession(process.pid)
-      // A process that has left the session may still hold the pipe.
+      // Stop reading, because a process that has left the session may keep the pipe open.
       reader.take()?.cancel()
       completeIfDone()
     }

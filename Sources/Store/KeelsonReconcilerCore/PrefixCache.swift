@@ -32,7 +32,7 @@ struct PrefixCache {
 
   /// Returns nil if the cache already had that state.
   mutating func applyWatchEvent(_ fullKey: Bytes, _ value: KeyValue?) -> Change? {
-    // Slices would keep the whole response in memory.
+    // Copy the key and value, because slices would keep the whole watch response in memory.
     let entry = value.map {
       Entry(
         value: Bytes($0.value.array), createRevision: $0.createRevision,

@@ -120,7 +120,7 @@ extension PrefixReconciler {
     }
   }
 
-  /// Queues every key once all prefixes are listed. Keys that look up to date go to the backlog.
+  /// Queues every key once all prefixes are listed. Keys that look up to date get low priority.
   private mutating func queueAllKeysIfListed() {
     guard leadership == .listing,
       WatchedPrefix.leaderOnly.allSatisfy({ caches[$0]?.informer.isListed == true })

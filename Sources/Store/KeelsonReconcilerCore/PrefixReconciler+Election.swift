@@ -103,7 +103,7 @@ extension PrefixReconciler {
     startCache(.candidates)
   }
 
-  /// Gives up the candidacy after the election key was deleted. A new campaign follows.
+  /// Leaves the election after this process's election key was deleted. It then campaigns again.
   mutating func withdrawCandidacy(because reason: String) {
     stepDown(because: reason)
     dropCache(.candidates)

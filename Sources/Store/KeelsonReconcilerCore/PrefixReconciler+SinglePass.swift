@@ -14,7 +14,7 @@ extension PrefixReconciler {
 
   mutating func checkSinglePassProgress() {
     guard let remaining = singlePass.remaining else {
-      // The lease of a crashed leader has to expire first.
+      // Add the lease duration, because the lease of a crashed leader may have to expire first.
       let limit = configuration.timeout + .seconds(configuration.leaseSeconds)
       let deadline = singlePass.startDeadline ?? now + limit
       singlePass.startDeadline = deadline

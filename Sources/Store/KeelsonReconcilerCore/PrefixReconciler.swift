@@ -66,7 +66,7 @@ public struct PrefixReconciler: Core {
     public enum Access: Sendable { case read, write }
 
     case permissionDenied(Access, prefix: Bytes)
-    /// The store's `key` binds the output prefix to a different input prefix or mode.
+    /// The output prefix already belongs to another input prefix or mode, as recorded in `key`.
     case boundToOtherPrefix(desired: Bytes, key: Bytes)
     /// The reconciler with this state prefix has an output prefix that overlaps this one.
     case overlapsOther(state: Bytes)

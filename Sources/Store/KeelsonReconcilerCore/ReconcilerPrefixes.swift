@@ -104,7 +104,7 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
     let extensions = [
       (encoded, state), (KeyRanges.end(ofPrefix: state), KeyRanges.end(ofPrefix: encoded)),
     ]
-    // A transaction has at most 128 operations by default.
+    // Check at most 126 shorter prefixes, because a transaction has at most 128 operations.
     let shared = actual.count - (host.map { $0.utf8.count + 1 } ?? 0)
     let parts = (1..<min(shared, 127)).map { Self.statePrefix(of: actual.prefix($0)) }
     let ranges = extensions + parts.map { ($0, KeyRanges.end(ofPrefix: $0)) }

@@ -54,7 +54,7 @@ extension Store {
           try await self.performRequest { _ in try await candidate.awaitLockLoss(of: held) }
         }.get()
       }, while: { try await self.performRequest { _ in try await candidate.keepLeaseAlive() } })
-    // A new task does not inherit cancellation. If the request fails, the lease expires instead.
+    // Use a new task, which does not inherit cancellation. If this fails, the lease just expires.
     await Task { try? await revoke(lease) }.value
     return try result.get()
   }

@@ -32,7 +32,7 @@ public struct Message: Hashable, Sendable {
     /// `rejected` is the index of the `previous` entry that did not match. `hint` is the last entry
     /// at which the follower's log may match.
     case appendRejected(rejected: LogIndex, hint: EntryID)
-    /// `read` is the leader's latest read round in this term, or zero before the first.
+    /// `read` numbers the leader's latest ReadIndex quorum check in this term; 0 before the first.
     case heartbeat(commit: LogIndex, read: UInt64)
     case heartbeatResponse(read: UInt64)
     /// Sent when the follower needs entries that the leader has compacted. The snapshot data is

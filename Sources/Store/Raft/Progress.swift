@@ -32,7 +32,7 @@ struct Progress {
   private(set) var sentCommit = LogIndex.zero
   /// Whether the peer has responded since the last quorum check.
   var isActive: Bool
-  /// The latest read round that the peer confirmed.
+  /// The number of the latest ReadIndex quorum check that the peer confirmed.
   var readRound: UInt64 = 0
 
   init(id: NodeID, next: LogIndex, isActive: Bool) {

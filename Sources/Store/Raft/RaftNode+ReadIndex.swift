@@ -1,7 +1,7 @@
 import Base
 
 extension RaftNode {
-  /// Starts a linearizable read: the leader adds it to a round, and a follower forwards it.
+  /// Starts a linearizable read. A leader queues it for a quorum check, and a follower forwards it.
   mutating func startLinearizableRead(_ context: ReadContext, into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.readWithoutQuorum) && hasCommittedInTerm
       || settings.plantedBug.is(.readAtFollower) && role == .follower && leader != nil
@@ -52,8 +52,8 @@ extension RaftNode {
     effects.append(index.map { .readReady(read.context, $0) } ?? .readFailed(read.context))
   }
 
-  /// Starts a round for the waiting reads, if this leader has committed an entry of its own term
-  /// (thesis §6.4, step 1).
+  /// Starts a round (a quorum check by heartbeat) for the waiting reads, if this leader has
+  /// committed an entry of its own term (thesis §6.4, step 1).
   mutating func startReadRound(into effects: inout [RaftEffect]) {
     let isLeaderSettled = hasCommittedInTerm || settings.plantedBug.is(.readBeforeFirstCommit)
     guard isLeaderSettled, leadership.readRounds.startRound(at: commitIndex) else { return }

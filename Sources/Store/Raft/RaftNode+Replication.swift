@@ -70,7 +70,7 @@ extension RaftNode {
       replicate(to: peerIndex, into: &effects)
       probeForLostAppends(at: peerIndex, into: &effects)
     }
-    // Ignore a confirmation of a round that was never started.
+    // Ignore a response that confirms a ReadIndex quorum check that was never started.
     guard read <= leadership.readRounds.newest else { return }
     if read > leadership.progress[peerIndex].readRound {
       leadership.progress[peerIndex].readRound = read

@@ -87,8 +87,8 @@ public final class StoreClient: Sendable {
     }
   }
 
-  /// Creates a separate runner that shares this client's connections, for a component on the event
-  /// loop.
+  /// Creates a `ClientCoreRunner` that shares this client's connections, for a component that runs
+  /// on the event loop.
   func makeRunner(onReport: @escaping (ClientCore.CallerNotification) -> Void) -> ClientCoreRunner {
     ClientCoreRunner(configuration, connections: connections.value, loop: loop, onReport: onReport)
   }
@@ -188,7 +188,7 @@ public final class StoreClient: Sendable {
     try await call(.leaseRevoke(LeaseRevokeRequest(id: id)))
   }
 
-  /// A lease that does not exist has TTL -1.
+  /// Returns a lease's remaining TTL, which is -1 if the lease does not exist.
   public func leaseTimeToLive(
     id: Int64, keys: Bool = false
   ) async throws(StoreError) -> LeaseTimeToLiveResponse {

@@ -14,7 +14,7 @@ struct ClientAuthState: Sendable {
   var needsToken: Bool
   /// The number of tokens received. A rejection of an older token does not invalidate a newer one.
   var generation = 0
-  /// The last attempt of each call and watch that waits for a token.
+  /// The calls and watches that are waiting for a token, each identified by its last attempt.
   var waiting: [ClientCore.StreamID] = []
 }
 
@@ -34,8 +34,8 @@ extension ClientCore {
   /// The value of the `token` metadata for every `call` and `open` effect except Authenticate.
   public var token: String? { authentication.token }
 
-  /// If a token is needed, requests one, postpones the attempt that follows `stream` until it
-  /// arrives, and returns true.
+  /// Returns true if the attempt after `stream` must wait for a token. In that case, it requests a
+  /// token and queues the attempt until the token arrives.
   mutating func deferUntilTokenAvailable(after stream: StreamID) -> Bool {
     guard authentication.needsToken, let login = configuration.login else { return false }
     authentication.waiting.append(stream)

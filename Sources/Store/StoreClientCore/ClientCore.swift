@@ -47,12 +47,12 @@ public struct ClientCore: Core {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// Starts a call, which ends with one `responded` report.
+    /// Starts a call, which ends with one `CallerNotification.responded`.
     case call(StoreCallID, UnaryRequest)
     /// Renews a lease immediately and then every third of its TTL. Each renewal is reported as a
     /// response, until one fails, the lease expires or the call is cancelled.
     case keepAlive(StoreCallID, lease: Int64)
-    /// Cancels a call without a further report.
+    /// Cancels a call. The caller receives no further notification.
     case cancelCall(StoreCallID)
     /// Watches from the request's start revision, without gaps or duplicates, until a failure is
     /// reported.

@@ -111,8 +111,8 @@ extension StoreCommand {
 }
 
 extension HashKVResponse {
-  /// Hashes are comparable only within one cluster and between the same two revisions. `requested`
-  /// is the value of `--rev`, which etcd before 3.6 does not repeat in its response.
+  /// Returns the revisions at which members of one cluster with the same compaction report
+  /// different hashes. `requested` is `--rev`, which etcd before 3.6 omits from its response.
   static func revisionsWithDifferentHashes(
     _ responses: [HashKVResponse], requested: Int64
   ) -> [Int64] {

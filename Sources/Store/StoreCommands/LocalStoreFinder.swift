@@ -81,7 +81,7 @@ public struct LocalStoreFinder: Hashable, Sendable {
       // A plaintext server starts with a SETTINGS frame, which has type 4 (RFC 9113, section 3.4).
       return try socket.descriptor.read(4).array.dropFirst(3) == [4]
     } catch {
-      // A slow store must not redirect a command to another cluster.
+      // Count a timeout as plaintext, so that a slow store does not send a command to another one.
       return error == .wouldBlock
     }
   }

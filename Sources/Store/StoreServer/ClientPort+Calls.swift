@@ -10,7 +10,7 @@ import Transport
 
 /// Passes gRPC and JSON gateway requests to the `StoreMember`.
 extension ClientPort {
-  /// etcd's metadata that makes a call fail while the member has no leader.
+  /// The etcd metadata key that makes a call fail while the member has no leader.
   private static let hasLeader: Bytes = "hasleader"
   private static let trueValue: Bytes = "true"
   private static let clientVersion: Bytes = "client-api-version"

@@ -31,7 +31,7 @@ extension ClientPort {
     if healthWatches.beginProbe() { startHealthProbe(.watches, Self.grpcCheck) }
   }
 
-  /// Called once per tick. Repeats the check while there are watches.
+  /// Repeats the health check periodically while `Health/Watch` calls are open. Call it each tick.
   func pollHealthWatches(everyTicks ticks: Int) {
     if healthWatches.tick(period: ticks) { startHealthProbe(.watches, Self.grpcCheck) }
   }
@@ -98,7 +98,7 @@ extension ClientPort {
       }
     case .call(let stream):
       server?.sendUnaryResponse(HealthCheckResponse(status: status).encoded, on: stream)
-    // The periodic checks of watches are not counted or logged.
+    // The periodic checks for `Health/Watch` calls are not counted or logged.
     case .watches: return send(status, to: healthWatches.recordProbeResult(status))
     }
     (isHealthy ? owner.metrics.healthSuccesses : owner.metrics.healthFailures).increment()

@@ -45,7 +45,7 @@ extension ClientPort {
     guard byteCount <= Int32.max else {
       return rejectCall(origin, .messageTooLarge(byteCount: byteCount))
     }
-    // A JSON response is chunked and needs no length.
+    // A JSON response uses chunked encoding, so its length is not sent.
     writeToCall(to: origin) {
       $0.startMessage(byteCount: UInt32(byteCount), on: origin.id)
     } json: {

@@ -11,7 +11,7 @@ import Transport
 /// The reads are sent to the `StoreMember` like a client's, with a reserved connection ID.
 struct HealthProbeTracker {
   enum Requester {
-    /// An HTTP request, the CORS headers of its response, and "livez" or "readyz" for the metrics.
+    /// An HTTP request. `cors` is added to its response, and `type` is its metric label.
     case http(HTTPStreamID, cors: HeaderFields, type: String)
     /// A call of `grpc.health.v1.Health/Check`.
     case call(HTTPStreamID)
@@ -37,8 +37,8 @@ struct HealthProbeTracker {
   private var reads: [UInt32: (probe: UInt32, read: HealthRequest.RequiredRead)] = [:]
   private var nextID: UInt32 = 1
 
-  /// Begins a probe, and returns its number and the Range requests that it needs. A stalled member
-  /// fails the linearizable check without a read, which might take until its timeout.
+  /// Begins a probe, and returns its number and the Range requests that it needs. If the member is
+  /// stalled, the linearizable check fails immediately, because its read could block until timeout.
   mutating func beginProbe(
     _ requester: Requester, _ request: HealthRequest, isStalled: Bool
   ) -> (number: UInt32, requests: [(RequestOrigin, Bytes)]) {

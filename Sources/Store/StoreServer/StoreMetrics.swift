@@ -183,7 +183,7 @@ final class StoreMetrics: Sendable {
     startedCalls[Int(method.rawValue)].increment()
   }
 
-  /// `code` is the call's gRPC status code.
+  /// Counts a finished call. `code` is its gRPC status code.
   func recordCallEnd(_ method: RPCMethod, code: UInt32) {
     if code == 0 {
       if !method.isStream, !method.isServerStream { recordSentMessage(method) }

@@ -15,7 +15,7 @@ struct BackupsInProgress {
   /// The maximum number of open backups. Each retains history that a compaction would free.
   private static let countMax = 4
   fileprivate static let readTimeout = Duration.seconds(30)
-  /// The bytes of state that one call of `advance` processes, and the maximum size of one message.
+  /// The bytes of state that one `sendNextChunk` processes, and the maximum size of one message.
   private static let sliceBytes = 512 << 10
 
   private var backups: [Backup] = []
@@ -27,7 +27,7 @@ struct BackupsInProgress {
     backups.append(Backup(origin: origin, writer: writer))
   }
 
-  /// Sends one slice of the next backup, in round-robin order.
+  /// Sends one chunk of the next backup, in round-robin order.
   mutating func sendNextChunk(storageVersion: String, into output: inout MemberOutput) {
     guard let index = backups.firstIndex(where: { $0.congestedSince == nil }) else { return }
     var backup = backups.remove(at: index)

@@ -5,7 +5,7 @@ import Raft
 /// Holds back requests until a member that has just started is up to date.
 ///
 /// A member starts with the state of its last checkpoint. Serializable reads and new watches wait
-/// for the rest: a range would lack keys, and a watch "from now" would report old writes as new.
+/// for the later entries, or a range would lack keys and a watch would report old writes as new.
 ///
 /// ```
 ///   started --> the leader sends a read index --> that index is applied --> complete

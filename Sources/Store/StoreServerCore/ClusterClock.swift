@@ -11,7 +11,7 @@ struct ClusterClock {
   private let start: Instant
   private var last: UInt64
 
-  /// `base` is the last applied cluster time, in milliseconds.
+  /// Starts the clock at `base`, the last applied cluster time in milliseconds.
   init(base: UInt64, start: Instant) {
     self.base = base
     self.start = start

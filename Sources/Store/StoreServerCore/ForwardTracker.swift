@@ -2,8 +2,8 @@ import Base
 import KVStore
 import Raft
 
-/// Numbers the forward frames that this member sends, and detects duplicates among those that it
-/// receives.
+/// Numbers the frames in which this member forwards writes to the leader, and detects duplicates
+/// among the forwarded frames that it receives.
 struct ForwardedWriteTracker {
   private let incarnation: UInt64
   private var lastNumber: UInt64 = 0

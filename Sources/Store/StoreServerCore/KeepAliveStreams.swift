@@ -9,7 +9,7 @@ struct KeepAliveStreams {
     streams[origin, default: (0, false)].pending += 1
   }
 
-  /// `bytes` is the response's range in the reply buffer.
+  /// Sends the response to a renewal. `bytes` is its range in the reply buffer.
   mutating func respond(
     to origin: RequestOrigin, bytes: Range<Int>, into output: inout MemberOutput
   ) {

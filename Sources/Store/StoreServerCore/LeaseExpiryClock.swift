@@ -9,7 +9,7 @@ import WAL
 /// to 10 s. Only the timestamps that a leader proposes depend on it, so apply stays deterministic.
 ///
 /// On a slow disk every commit looks like a short outage, although renewals succeed. So an outage
-/// that starts within 10 s of the previous one counts only once requests time out.
+/// within 10 s of the previous one adds a grace period only if it reaches the request timeout.
 struct LeaseExpiryClock {
   private(set) var now = Instant(nanoseconds: 0)
   private(set) var isPaused = false

@@ -15,7 +15,7 @@ public enum MemberError: Error, Equatable {
   case unknownVersion(file: FilePath, version: UInt32)
   /// The file is encrypted with the key of this name, which is not configured.
   case keyMissing(file: FilePath, key: UInt64)
-  /// The checkpoint's files are intact, but this version cannot decode them.
+  /// The checkpoint's files are intact, but this release cannot decode them.
   case state(KVFormatError)
   /// An error in the log. A `missing` log has the same consequences as `identityLost`.
   case log(WALError)

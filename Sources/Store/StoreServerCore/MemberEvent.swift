@@ -36,8 +36,8 @@ public enum MemberEffect: Sendable {
   case disk([DiskOperation], DiskRequestID)
   /// Send one frame. Its chunks may share storage with other frames and with the log.
   case send([Bytes], to: NodeID)
-  /// Immediately store the ID of the last applied entry so that it survives the process, because
-  /// the effects that follow expose the recorded state to clients.
+  /// Immediately store the ID of the last applied entry where it survives a process exit, because
+  /// the effects that follow show that entry's state to clients.
   case mark(AppliedEntryMark)
   case reply(ReplyBatch)
   /// Hash or verify a password on another thread.
@@ -70,7 +70,7 @@ public enum MemberReport: Equatable, Sendable {
   case stallChanged(StallReason?)
   case authChanged(AuthAuditEntry)
   case roundTrip(to: NodeID, Duration)
-  /// A peer sent a frame that this version cannot decode.
+  /// A peer sent a frame that this release cannot decode.
   case malformedFrame(from: NodeID, PeerFrameError)
   case peerDamaged(NodeID)
   case hashMismatch(NodeID, revision: Int64)

@@ -3,8 +3,8 @@ import Raft
 
 /// The Raft messages that wait for a persist request to become durable.
 struct MessagesAwaitingPersist {
-  /// Further messages are dropped. Raft tolerates that, and a hung disk must not exhaust the
-  /// memory.
+  /// The maximum number of waiting messages. Further ones are dropped, which Raft tolerates, so
+  /// that a hung disk cannot exhaust the memory.
   private static let countMax = 100_000
 
   private var messages = Deque<(sequence: PersistSequence, peer: NodeID, frame: [Bytes])>()

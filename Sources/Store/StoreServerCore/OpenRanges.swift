@@ -26,9 +26,9 @@ struct RangeReadsInProgress {
 
   /// The maximum number of open ranges per size class. Each delays compaction.
   private static let openMax = 4
-  /// The maximum number of keys to read for a range in the size class for short ranges.
+  /// The maximum number of keys that a range may read to be queued as a short range.
   private static let shortKeysMax = 2048
-  /// The number of keys read in one slice of a range, and in one `StoreMember.step`.
+  /// The number of keys read from one range at a time (a slice), and in one `StoreMember.step`.
   private static let keysPerSlice = 256
   private static let keysPerMemberStep = 8192
   /// The slices that are read when a range starts, enough for a list page of 500 keys.

@@ -28,8 +28,8 @@ enum PeerFrame: Equatable {
   case memberList(MemberList)
   /// The receiver was removed from the cluster, and may stop.
   case removed
-  /// The sender's current watermark, its disk position at startup, and the receiver's last
-  /// watermark.
+  /// The sender's current `DiskWatermark`, its disk position at startup, and the last watermark
+  /// that it has recorded for the receiver.
   case watermarks(DiskWatermark, startup: DiskWatermark, receiver: DiskWatermark)
   /// Requests an immediate `pong` with this number, to measure the round-trip time.
   case ping(UInt64)

@@ -92,7 +92,7 @@ struct ProposalQueue {
 
   mutating func removeFirst(_ count: Int) {
     for index in 0..<count { bytes -= Self.estimatedSize(commands[index]) }
-    // The caller still holds the array, which a removal in place would copy first.
+    // Build a new array, because the caller holds the old one and a removal would copy all of it.
     commands = Array(commands.dropFirst(count))
     commands.reserveCapacity(min(count, Self.reservedCapacityMax))
     if commands.isEmpty { since = nil }

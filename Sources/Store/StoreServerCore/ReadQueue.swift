@@ -80,7 +80,7 @@ struct ReadQueue {
     count += 1
   }
 
-  /// Returns nil if no reads are waiting, or too many rounds are in progress.
+  /// Starts a quorum round for the waiting reads. Returns nil if none wait or too many are running.
   mutating func startRound() -> ReadContext? {
     guard !waiting.isEmpty, rounds.count < Self.roundsMax else { return nil }
     let context = ReadContext(nextContext)

@@ -114,7 +114,7 @@ struct SnapshotReceiver {
     output.send(frame, to: next.source)
   }
 
-  /// Returns the content of the current file if this chunk completes it. Pass it to `add`.
+  /// Returns the current file's content if this chunk completes it. Pass that to `addReceivedFile`.
   mutating func receive(_ chunk: SnapshotChunk, from peer: NodeID, into output: inout MemberOutput)
     -> Bytes?
   {
@@ -132,7 +132,7 @@ struct SnapshotReceiver {
   }
 
   /// Adds a complete file, and fetches the next one. Returns false if the manifest cannot be
-  /// decoded. The transport has verified its checksum, so it must be from another version.
+  /// decoded, which means that it is from another release, since its checksum was verified.
   mutating func addReceivedFile(
     _ file: Bytes, reusing keySpace: borrowing KeySpace, checkpoint: inout Checkpointer,
     into output: inout MemberOutput
@@ -204,7 +204,7 @@ struct SnapshotReceiver {
       case .mapped(let file): try restoration.addSegment(mapped: file)
       case nil: throw .wrongSegment(id)
       }
-      // The state has copied the bytes.
+      // Release the received segment, because the new key space now has its own copy or mapping.
       collected[id] = nil
     }
     return try restoration.buildKeySpace()

@@ -7,7 +7,7 @@ import Raft
 extension StoreMember {
   /// Applies committed entries in order, up to `MemberLimits.appliedBytesPerStep`.
   mutating func applyCommitted() {
-    // Apply nothing else together with the rest of a long deletion, so that waiting reads can be
+    // While a long deletion is in progress, apply no further entries, so that waiting reads can be
     // served as soon as the deletion ends.
     guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0

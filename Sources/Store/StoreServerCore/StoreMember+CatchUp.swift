@@ -14,8 +14,8 @@ extension StoreMember {
         ifReached: applied.index, timeoutTicks: configuration.electionTicks,
         hasCaughtUpBefore: hasCaughtUpBefore)
     else { return }
-    // Propose these now instead of at the next tick, because a new cluster is not usable without
-    // them.
+    // Propose the member's attributes and the certificate roles now instead of at the next tick,
+    // because a new cluster is not usable without them.
     publishAttributes()
     proposeInitialCertificateRoles()
     retryWritesAwaitingFormatCheck()

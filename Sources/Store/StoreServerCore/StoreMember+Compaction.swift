@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import KVStore
 
-/// Releases the space of compacted history, a limited amount in each `step`.
+/// Releases the space of compacted history, a limited amount in each `StoreMember.step`.
 extension StoreMember {
   /// The log format that introduced segments that still contain compacted records (see
   /// `LogSegment`). A member that supports only older formats cannot read a snapshot that contains

@@ -78,8 +78,8 @@ extension StoreMember {
         try keySpace.writeLeaseListResponse(
           identity: read.identity, header: header, into: &output.reply.buffer)
       case .alarms(let request):
-        // Fail during a stall, because `etcdctl endpoint health` relies on that: etcd lists alarms
-        // through its Raft log.
+        // Fail while the disk or commits are stalled. etcd lists alarms through its Raft log, and
+        // `etcdctl endpoint health` relies on that to detect a stall.
         if let stall = stalls.stall { return output.endCall(read.origin, stall.status) }
         try keySpace.writeAlarmResponse(
           request, adding: peerAlarms, identity: read.identity, header: header,

@@ -40,7 +40,7 @@ public struct StoreMember: ~Copyable, Core {
   /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
 
-  // Writes.
+  // The state of pending writes.
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
   var heldWrites: [WriteAwaitingFormatCheck] = []
@@ -52,7 +52,7 @@ public struct StoreMember: ~Copyable, Core {
   var clusterClock: ClusterClock?
   var leaseClock = LeaseExpiryClock()
 
-  // Reads and streams.
+  // The state of pending reads and open streams.
   var reads = ReadQueue()
   var ranges: RangeReadsInProgress
   var backups = BackupsInProgress()
@@ -67,7 +67,7 @@ public struct StoreMember: ~Copyable, Core {
   /// Whether a read or write was queued after the last call of `step` had dispatched its requests.
   private var hasLateRequests = false
 
-  // Replication and storage.
+  // The state of replication and storage.
   var membership: MembershipState
   var checkpoint: Checkpointer
   var snapshots: SnapshotReceiver
@@ -76,7 +76,7 @@ public struct StoreMember: ~Copyable, Core {
   /// The entry of the last `AppliedEntryMark` that was emitted.
   private var lastMarked = EntryID.zero
 
-  // Startup and health checks.
+  // The state of the startup and of health checks.
   var catchUp: StartupCatchUp
   var earlyCampaign: StartupElection?
   var bootstrapCheck: BootstrapCheck

@@ -15,7 +15,7 @@ public enum WALError: Error, Equatable {
   public enum Damage: Hashable, Sendable {
     case missingSegment
     case segmentHeader
-    /// The batch that starts there fails its checks, or the file ends before it.
+    /// The batch at the error's offset fails its checks, or the file ends before that offset.
     case batch
     /// The checksums match, but entries are missing before this batch.
     case gap

@@ -37,7 +37,7 @@ struct WALReader {
     do { files = try disk.list(directory) } catch { throw .disk(error) }
     let found = files.compactMap { WALSegment.parseFileNumber($0, suffix: ".wal") }.sorted()
     guard !found.isEmpty else { throw .missing(directory: directory) }
-    // Find the latest consecutive generations. Segments before a gap must not be needed.
+    // Use only the newest segments with consecutive generations. Those before a gap are obsolete.
     var first = found.count - 1
     while first > 0, found[first - 1] + 1 == found[first] { first -= 1 }
     obsoleteSegments = Array(found[..<first])

@@ -20,7 +20,7 @@ public struct WriteAheadLog: Sendable {
     public var batchBytesMax: Int
     /// The maximum number of released segments that are kept for reuse.
     public var sparesMax: Int
-    /// The number of bytes per write when a new spare is filled.
+    /// The number of bytes per write when a spare segment file is filled with zeros.
     public var spareStepBytes: Int
     public var plantedBug: StorePlantedBug?
 
@@ -84,7 +84,7 @@ public struct WriteAheadLog: Sendable {
   private var waiting = Deque<QueuedItem>()
   /// The position of the next batch, if it fits in the current segment.
   public private(set) var end: WALPosition
-  /// The file of `end`, stored so that a flush does not format its name.
+  /// The path of the current segment, cached so that each flush need not format the file name.
   private var currentFile: FilePath
   private var chain: UInt32
   private let salt: UInt64

@@ -105,7 +105,7 @@ public final class GRPCCall {
     return connection.http2.isCongested(stream: stream)
   }
 
-  /// Lets the server send at most one window more, until `resumeReceiving`.
+  /// Withholds HTTP/2 window updates until `resumeReceiving`, so the server soon stops sending.
   public func pauseReceiving() {
     guard let stream, let connection else { return }
     connection.http2.pauseWindowUpdates(stream: stream)

@@ -14,7 +14,7 @@ final class GRPCClientConnection: ChannelDelegate {
   var http2: HTTP2Connection
   private var calls: [UInt32: GRPCCall] = [:]
   private var events: [HTTP2Event] = []
-  /// The events being handled. Both arrays retain their capacity.
+  /// The events being handled. It is swapped with `events`, so that both keep their capacity.
   private var currentEvents: [HTTP2Event] = []
   /// Encoded header sections by path.
   private var sharedBlocks: [Bytes: Bytes] = [:]
@@ -262,7 +262,7 @@ final class GRPCClientConnection: ChannelDelegate {
   }
 
   private func finishCall(_ call: GRPCCall, _ status: GRPCStatus) {
-    // The server's END_STREAM may arrive before the client's, so the stream must be reset.
+    // Reset the stream, because the server may end a call while the client's side is still open.
     guard status.code == GRPCStatus.ok.code else {
       return call.endCall(.status(status), resetting: true)
     }

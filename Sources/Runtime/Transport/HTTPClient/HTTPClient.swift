@@ -58,10 +58,10 @@ public struct HTTPClient: Sendable {
   }
 
   private final class State {
-    /// The pool, with the most recently used connection last.
+    /// The pool of idle connections, with the most recently used one last.
     var idle: [(connection: HTTPConnection, timer: LoopTimer)] = []
     var isClosed = false
-    /// The requests of `enqueue`. The first is in flight.
+    /// The pending requests that were passed to `enqueue`. The first is in flight.
     var queue = Deque<
       (request: Request, servers: [Server], timeout: Duration, completion: (Outcome) -> Void)
     >()
@@ -77,7 +77,7 @@ public struct HTTPClient: Sendable {
     shared = LoopBound(on: loop) { State() }
   }
 
-  /// Closes the pool, and drops the requests of `enqueue` without completing them.
+  /// Closes the idle connections, and drops queued requests without calling their completions.
   public func close() {
     state.isClosed = true
     while !state.idle.isEmpty { removeIdleConnection(at: 0).cancel() }

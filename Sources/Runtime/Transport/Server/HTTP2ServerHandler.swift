@@ -19,7 +19,7 @@ final class HTTP2ServerHandler {
   /// The buffered bytes of incomplete plain requests.
   var bufferedRequestBytes = 0
   private var pingedAt: Instant?
-  /// Monitors the client's progress since the ping.
+  /// Monitors whether the client keeps reading while a keep-alive ping is unanswered.
   private var progressMonitor: PeerProgressMonitor?
   private var hasFailed = false
 
@@ -80,7 +80,7 @@ final class HTTP2ServerHandler {
       connection.server.logger.debug(
         "HTTP/2 connection failed",
         ["peer": connection.peerAddress.description, "reason": "\(error)"])
-      // The GOAWAY is in the output. The flush closes the connection after it.
+      // A GOAWAY frame is already queued. The flush sends it and then closes the connection.
       connection.scheduleFlush()
     }
   }

@@ -212,7 +212,7 @@ public final class HTTPServer {
     }
   }
 
-  /// How often deadlines and idle connections are checked, and abuse budgets are refilled.
+  /// How often deadlines and idle connections are checked, and HTTP/2 frame rate limits are reset.
   private static let sweepInterval = Duration.seconds(1)
 
   /// The server does not retain its delegate. `firstConnection` keeps the connection IDs of several
@@ -392,7 +392,7 @@ public final class HTTPServer {
     connections[stream.connection]?.progress(stream.stream)
   }
 
-  /// Keeps the client from sending more than one window on this call, until `resumeWindowUpdates`.
+  /// Withholds this call's HTTP/2 window updates until `resumeWindowUpdates`, as backpressure.
   public func pauseWindowUpdates(on stream: HTTPStreamID) {
     withHTTP2Handler(of: stream) { $0.http2.pauseWindowUpdates(stream: stream.stream) }
   }

@@ -16,7 +16,7 @@ struct OpenCalls {
   /// The readers of the calls that have an incomplete message.
   private var readers = IntegerMap<UInt32, GRPCMessageReader>()
   private(set) var bufferedBytes = 0
-  /// The last parsed request. Clients repeat the same headers on each call.
+  /// The most recently parsed request headers, cached because clients repeat them on each call.
   private var lastRequest: GRPCRequest?
 
   init(messageBytesMax: Int) {

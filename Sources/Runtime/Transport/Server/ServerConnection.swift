@@ -132,7 +132,7 @@ final class ServerConnection: Channel {
   }
 
   override func didClose(because reason: ChannelCloseReason) {
-    // A client that does not trust the server may simply disconnect, or send an alert first.
+    // Count any close during the handshake, because a client may disconnect without a TLS alert.
     if case .opening = state, isSecure, reason != .local, hasReceived {
       server.metrics.handshakesFailed += 1
       if let message = server.handshakeWarnings.messageToLog(

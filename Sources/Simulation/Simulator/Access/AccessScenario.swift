@@ -10,8 +10,8 @@ import StoreServerCore
 final class AccessScenario {
   let calls: ScriptedCalls
   private unowned let world: SimulationWorld
-  /// The keys whose permission is known to be revoked, with no grant of unknown outcome
-  /// outstanding.
+  /// The keys whose permission is certainly revoked: no earlier grant request for them can still be
+  /// applied.
   private var revokedKeys: [Bytes] = []
   private var keyCount = 0
   /// The highest applied index when authentication was enabled.

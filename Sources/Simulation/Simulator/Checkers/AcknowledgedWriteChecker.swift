@@ -4,7 +4,7 @@ import EtcdAPI
 /// Checks that no acknowledged write is lost: at the end, no key is older than its last
 /// acknowledged change.
 enum AcknowledgedWriteChecker {
-  /// `end` is a final read of all keys.
+  /// Returns a message for each lost write. `end` is a final read of all keys.
   static func findViolations(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0

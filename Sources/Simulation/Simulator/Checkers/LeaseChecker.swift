@@ -14,7 +14,7 @@ struct LeaseChecker: Sendable {
   private(set) var violations: [String] = []
   private var records: [Int64: LeaseRecord] = [:]
 
-  /// `startedAt` is when the grant was requested.
+  /// Records a granted lease. `startedAt` is when the grant was requested.
   mutating func recordGrant(_ id: Int64, seconds: Int64, startedAt: Instant) {
     let until = startedAt + .seconds(seconds)
     records[id] = LeaseRecord(seconds: seconds, until: until, revokedFrom: records[id]?.revokedFrom)

@@ -154,7 +154,7 @@ struct LinearizabilityChecker {
     }
   }
 
-  /// Applies the next revision, using its known write or else the first candidate.
+  /// Applies the next revision's acknowledged write, or else the first write that could explain it.
   private mutating func applyNextRevision(
     _ state: inout ModelStore, used: inout Set<Int>, choices: inout [ChoicePoint]
   ) -> String? {
@@ -167,7 +167,7 @@ struct LinearizabilityChecker {
     return applyNextCandidate(&state, &used, &choices)
   }
 
-  /// Applies the next candidate write of the newest choice point. Returns the mismatch, if any.
+  /// Applies the next untried write for the latest ambiguous revision. Returns any mismatch.
   private mutating func applyNextCandidate(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]
   ) -> String? {
@@ -178,7 +178,7 @@ struct LinearizabilityChecker {
     return apply(candidate, &state)
   }
 
-  /// Returns to the newest choice point and applies its next candidate write, until one is
+  /// Returns to the latest ambiguous revision and tries its other possible writes, until one is
   /// consistent with the reads. Returns false if none is.
   private mutating func backtrack(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]

@@ -24,8 +24,8 @@ struct RetentionChecker: Sendable {
     requestedRevisions.insert(revision)
   }
 
-  /// Checks that a member may have compacted up to a revision, which is 0 if it has not compacted.
-  /// `creationTimes` has the creation time of each revision.
+  /// Checks that a member's compaction up to `revision` (0 if there was none) did not come too
+  /// early. `creationTimes` has the creation time of each revision.
   mutating func checkCompaction(
     through revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {

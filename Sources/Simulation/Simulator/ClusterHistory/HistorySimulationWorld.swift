@@ -11,7 +11,7 @@ import ReconcilerKit
 final class HistorySimulationWorld {
   final class Host {
     var disk: SimulatedDisk
-    /// The number of the process's connection to the store.
+    /// The ID of this host's connection to the `InProcessStore`.
     fileprivate var client = 0
     fileprivate var recorder: HistoryRecorder?
     fileprivate var inbox: [HistoryRecorder.Event] = []

@@ -11,7 +11,7 @@ struct ControlPlaneFaultPlan {
     case nodeReboots, agentKilled, agentPaused, nodeSlow, supervisorKilled
   }
 
-  /// The reconcilers of each process. Two replicas of each process run.
+  /// The groups of reconcilers that share a process. Each group runs as two replicas.
   var groups: [[String]]
   var nodes: [String]
   let leaseSeconds: Int64
@@ -23,8 +23,8 @@ struct ControlPlaneFaultPlan {
   var faultTime: Duration
   /// The time allowed to converge after the last fault.
   var convergenceTimeout: Duration
-  /// If not 0, each incarnation of a component's process is killed just before its n-th write, not
-  /// counting candidate keys.
+  /// If this is n > 0, a component's process is killed just before its n-th write after each start.
+  /// Writes to leader election keys do not count.
   let killBeforeWrite: Int
   /// Whether containers occasionally exit and restart, in which case the cluster never becomes
   /// idle.
@@ -46,8 +46,8 @@ struct ControlPlaneFaultPlan {
     actionCount = 4 + random.randomBelow(6)
     userPause = random.pick([200, 800, 2_500])
     let faultKindCount = 1 + random.randomBelow(4)
-    // Select these faults more often, because interrupting a leader between the writes of one plan
-    // finds the most bugs.
+    // Select these faults more often, because interrupting a leader between the writes of one
+    // reconciliation finds the most bugs.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
     let chosen = (0..<faultKindCount).map { _ in random.pick(kinds) }
     faults = isFaultFree ? [] : chosen

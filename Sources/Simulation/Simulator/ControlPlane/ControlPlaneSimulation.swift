@@ -53,8 +53,8 @@ public enum ControlPlaneSimulation {
     run(seed: seed, options: options) { ScriptedScenario(random: &$0, plan: $1) }
   }
 
-  /// Runs the scenario that `makeScenario` generates from the seed. The closure may adjust the plan
-  /// to suit the scenario.
+  /// Runs the scenario that `makeScenario` generates from the seed. The closure may adjust the
+  /// fault plan to suit the scenario.
   static func run(
     seed: UInt64, options: Options,
     makeScenario: (inout PRNG, inout ControlPlaneFaultPlan) -> any ClusterScenario

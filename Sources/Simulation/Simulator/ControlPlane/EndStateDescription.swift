@@ -39,7 +39,7 @@ enum EndStateDescription {
     return lines.sorted()
   }
 
-  /// `running` has the UIDs of the pods with running containers.
+  /// Describes the actual state. `running` has the UIDs of the pods with running containers.
   static func actualLines(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {

@@ -25,7 +25,7 @@ extension SimulatedControlPlane {
     case .stallConnections:
       process.client?.stall(for: .milliseconds(500 + world.random.randomBelow(15_000)))
     case .laggardTakesOver:
-      // The process wins an election before it has observed the pods that its predecessor created.
+      // Make this process become leader before it has seen the pods that its predecessor created.
       process.client?.laggingKeyPrefix = "/registry/pods/"
       for other in processes where other !== process {
         other.writesBeforeKill = 2 + world.random.randomBelow(5)
@@ -48,8 +48,8 @@ extension SimulatedControlPlane {
     }
   }
 
-  /// Compacts the store up to a revision at or shortly before the observer's. Watchers must
-  /// tolerate the loss of that history.
+  /// Compacts the store up to, or nearly up to, the last revision that the checkers have seen.
+  /// Watchers must tolerate the loss of that history.
   private func compact() {
     let revision = observer.revision - Int64(world.random.randomBelow(5))
     guard revision > 1 else { return }

@@ -74,8 +74,8 @@ final class SimulatedControlPlane {
 
   var now: WallTime { world.queue.now.wall }
 
-  /// Returns the reconcilers of a group, named as for `--only`. `others` means those that no group
-  /// names.
+  /// Returns the reconcilers of a group. The names are those of the `--only` flag, and `others`
+  /// means all reconcilers that no group names.
   private func reconcilers(of group: [String]) -> [any Reconciler] {
     let controllerManager = scenario.reconcilers
     return group.flatMap { name -> [any Reconciler] in
@@ -187,8 +187,8 @@ final class SimulatedControlPlane {
     client.perform(.watch(StoreWatchID(1), watch))
   }
 
-  /// Restarts the watch of a member that was unavailable and has compacted revisions observed
-  /// through another member.
+  /// Restarts the observer's watch on a member after a compaction ended it. Records a violation
+  /// unless the compacted revisions were already observed through another member.
   private func handleCompaction(from oldest: Int64, at host: Int) {
     guard oldest <= observer.revision + 1 else {
       world.violations.append("revision \(observer.revision + 1) is compacted and was never shown")
@@ -220,7 +220,7 @@ final class SimulatedControlPlane {
     }
   }
 
-  /// `pods` maps the UID of each pod now running on the node to its name.
+  /// Records which pods are now running on a node. `pods` maps each pod's UID to its name.
   func recordRunningPods(_ pods: [String: String], on node: String) {
     if let problem = identities.checkRunningPods(pods, on: node) {
       world.violations.append("\(PodNameUniquenessChecker.name): \(problem)")

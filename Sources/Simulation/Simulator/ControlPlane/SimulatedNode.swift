@@ -4,8 +4,8 @@ import JSON
 import NodeAgentCore
 import Objects
 
-/// A simulated machine with an agent and hollow containers: the real `HollowNode`, its power state,
-/// its agent process and its store connection.
+/// A simulated machine: a `HollowNode` (the real agent with fake containers), its power state, its
+/// agent process and its store connection.
 final class SimulatedNode {
   let number: Int
   let name: String
@@ -74,8 +74,8 @@ final class SimulatedNode {
   func killAgent(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.killAgent()
-    // A tick that was queued during a pause also advances the containers. Schedule it again,
-    // because otherwise no further tick would be scheduled.
+    // Ending the process drops a tick that was queued during a pause. Schedule that tick again,
+    // because the containers need ticks and each tick schedules the next.
     let wasDue = inbox.contains {
       if case .tick = $0 { true } else { false }
     }

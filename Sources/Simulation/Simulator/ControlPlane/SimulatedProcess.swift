@@ -24,7 +24,7 @@ final class SimulatedProcess {
   private var leases: [Int64] = []
   private var pendingTxns: [StoreCallID: Int] = [:]
   /// The number of Txns after which the process is killed or paused, just before the next one is
-  /// sent. Writes to candidate keys do not count.
+  /// sent. Writes to leader election keys do not count.
   var writesBeforeKill: Int?
   var writesBeforePause: Int?
   private let clock: SimulatedClock
@@ -181,7 +181,7 @@ final class SimulatedProcess {
       }
       if case .call(_, .range) = effect { cluster.counters.reads += 1 }
       client?.perform(effect)
-    // Saved leases are not reused in the simulation; they expire.
+    // A restarted process does not reuse its lease in the simulation, so the lease is not saved.
     case .saveLease: break
     case .delegate: preconditionFailure("a simulated component follows no webhooks")
     case .runExternalCall: preconditionFailure("no simulated reconciler has a program to run")
@@ -209,7 +209,7 @@ final class SimulatedProcess {
 }
 
 extension TxnRequest {
-  /// Whether the Txn only creates or deletes candidate keys.
+  /// Whether the Txn only creates or deletes leader election keys.
   fileprivate var isElection: Bool {
     success.allSatisfy { operation in
       switch operation.request {

@@ -44,7 +44,7 @@ struct StoreHistoryObserver {
     guard event.type == .put else {
       return ObservedRevision.Change(key: key, old: view.remove(key), new: nil, bytes: 0)
     }
-    // The values of candidate and heartbeat keys carry no information.
+    // The values of leader election and heartbeat keys carry no information.
     var json: JSONObject? = JSONObject()
     switch key {
     case .object, .desiredPod, .actualPod, .actualNode:

@@ -6,7 +6,7 @@ import EtcdAPI
 struct TxnTracker {
   struct TrackedTxn {
     let writer: Writer
-    /// The leases granted to the writer so far. Its candidate keys are attached to them.
+    /// The leases granted to the writer so far. Its leader election keys are attached to them.
     let leases: [Int64]
     let txn: TxnRequest
     var outcome: Outcome = .unknown

@@ -53,7 +53,7 @@ struct UserScript {
 
   init(random: inout PRNG, actionCount: Int, scope: SupportedFeatures) {
     self.scope = scope
-    // The namespace reconciler also creates this namespace, and either may be first.
+    // The namespace reconciler also creates this namespace, so either of the two may create it.
     actions.append(.createNamespace("default"))
     actions += scope.quotas.map(Action.createQuota)
     addWorkload("web", in: "default", &random)

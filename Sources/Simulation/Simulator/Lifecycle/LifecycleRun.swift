@@ -9,11 +9,11 @@ struct LifecycleRun {
   var tasks: [LifecycleTask] = []
   /// The hosts that the operator expects to be in the cluster after the tasks.
   var expected: [Int] = []
-  /// The last value whose write was acknowledged.
+  /// The last value that the simulated user wrote and the store acknowledged.
   var acknowledged = 0
   /// The index of the first store that is still in use. Earlier stores were replaced by a restore.
   var firstCurrentStore = 0
-  /// The host of the last trial restore, whose cluster the operator does not keep.
+  /// The host on which a backup was last restored as a test. The operator discards that cluster.
   var trialHost: Int?
   var log: ((String) -> Void)?
   private(set) var trace = TraceHash()

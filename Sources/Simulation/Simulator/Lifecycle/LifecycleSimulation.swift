@@ -22,10 +22,10 @@ public enum LifecycleSimulation {
   public static let plantedBugs = LifecycleBug.allCases.map(\.rawValue)
 
   private static let operationCount = 16
-  /// The number of scheduling decisions in an operation before its faults end.
+  /// The number of scheduling iterations in one operation during which faults are injected.
   private static let decisionCount = 400
 
-  /// `plantedBug` is one of `plantedBugs`.
+  /// Runs one seed deterministically. `plantedBug` enables one of the deliberate `plantedBugs`.
   public static func run(
     seed: UInt64, plantedBug: String? = nil, log: ((String) -> Void)? = nil
   ) -> Report {
@@ -69,7 +69,7 @@ public enum LifecycleSimulation {
     let faultRate: UInt64 = run.random.pick([0, 1, 3, 10])
     var remaining = decisionCount
     while remaining > 0 {
-      // The host agents are scheduled less often after the operator has finished.
+      // Count down faster once the operator has finished, because only the host agents still run.
       remaining -= run.tasks.isEmpty ? 3 : 1
       if run.random.randomBool(Probability(faultRate, in: 100)) {
         run.injectFault()
@@ -97,7 +97,7 @@ public enum LifecycleSimulation {
     return run.finishAndCheckInvariants()
   }
 
-  /// Continues a copy of the run with a crash. Only a copy that fails is logged.
+  /// Crashes the actor in a copy of the run, and returns any violation. Only failures are logged.
   private static func violationAfterCrash(
     _ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool
   ) -> String? {

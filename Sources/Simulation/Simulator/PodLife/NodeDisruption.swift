@@ -27,6 +27,6 @@ enum NodeDisruption: CaseIterable {
       [.memory: available], podUsage: [PodScript.uid: PodResourceUsage(total: 50)])
   }
 
-  /// The allowed status reasons, for a pod that was terminated or never admitted.
+  /// The allowed values of `status.reason` for a pod that was terminated or never admitted.
   var reasons: [String] { self == .shutdown ? ["Terminated", "NodeShutdown"] : ["Evicted"] }
 }

@@ -5,7 +5,7 @@ import Objects
 
 /// Simulates the pod of a `PodScript` from creation to deletion, with at most one crash.
 struct PodLifecycleRun {
-  /// A crash that occurs immediately after the effect with this number.
+  /// A crash to inject. The payload is the number of the effect after which it occurs.
   enum Crash: Equatable {
     case agent(Int)
     /// A power loss after the agent's effect with this number.

@@ -33,7 +33,7 @@ public struct AuthChange: Hashable, Sendable {
     return buffer.take()
   }
 
-  /// Returns nil for a kind that this version does not know.
+  /// Decodes a change. Returns nil for a kind that this release does not know.
   init?(decoding bytes: Bytes) throws(ProtobufError) {
     var (number, request, secret) = (UInt64.max, Bytes(), Bytes())
     var reader = ProtobufReader(bytes)

@@ -28,8 +28,8 @@ extension AuthStore {
     roles[role.name] = role.keyPermission.sorted { $0.key < $1.key }
   }
 
-  /// Writes: whether it is enabled (1 byte), revision, disabled revision, token secret, users
-  /// (password revision, authpb.User) and roles (authpb.Role). The encoding is the manifest's.
+  /// Writes the enabled flag (1 byte), revision, disabled revision, token secret, users (password
+  /// revision, authpb.User) and roles (authpb.Role). Values are encoded as in `KeySpaceManifest`.
   func encode(into buffer: inout ByteBuffer) {
     buffer.write(isEnabled ? 1 as UInt8 : 0)
     buffer.write(varint: revision)

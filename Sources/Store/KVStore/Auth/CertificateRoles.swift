@@ -4,7 +4,7 @@ import JSON
 /// An error in parsing a certificate roles document.
 public enum CertificateRolesError: Error, Hashable, Sendable {
   case notJSON(line: Int, column: Int)
-  /// A member is missing, unknown, or of the wrong type; the path is as in
+  /// A JSON field is missing, unknown, or of the wrong type. `path` has the form
   /// `roles[0].permissions[2]`.
   case wrongShape(path: String)
   /// A role is duplicated, or has the built-in name `root`.

@@ -15,7 +15,7 @@ struct Permissions {
   private(set) var userName: Bytes?
   private var reads = RangeUnion([])
   private var writes = RangeUnion([])
-  /// The prefixes of grant keys. The client may read K while prefix + K exists.
+  /// The prefixes of grant keys. The client may read a key K while the key prefix + K exists.
   private(set) var grants: [Bytes] = []
 
   static var unrestricted: Permissions { Permissions(isAdministrator: true) }

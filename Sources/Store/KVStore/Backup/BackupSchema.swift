@@ -65,7 +65,7 @@ enum BackupSchema {
     revisionKey(main: record.main, sub: record.sub, isTombstone: record.isTombstone)
   }
 
-  /// Returns the range of a record's memory that etcd stores. For a deletion, this is only the key.
+  /// Returns the bytes of a log record that form its bbolt value. For a deletion, only the key.
   static func valueRange(of record: LogRecord) -> Range<Int> {
     record.isTombstone ? record.body.lowerBound..<record.keyRange.upperBound : record.body
   }

@@ -26,7 +26,7 @@ extension KeySpace {
       let user = writerName(command.identity)
       for event in request.events { appendImportedEvent(event, by: user) }
     }
-    // The history before the copied revision was not imported.
+    // Mark the revisions before the initial copy as compacted, because they were not imported.
     if request.copiedRevision > max(compacted, 0) {
       revision = max(revision, request.copiedRevision)
       compacted = request.copiedRevision

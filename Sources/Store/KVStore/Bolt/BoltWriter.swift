@@ -3,7 +3,7 @@ public import Base
 /// Writes a bbolt file sequentially, following a `BoltLayoutPlan`:
 ///
 ///     meta, meta, free list | the leaves of all buckets | their branches, the root bucket
-///       start               | add, add, ...             | finish
+///     writeInitialPages     | add, add, ...             | writeFinalPages
 public struct BoltWriter: Sendable {
   private let leaves: [BoltLayoutPlan.Leaf]
   private var leavesWritten = 0

@@ -26,9 +26,9 @@ public struct Checkpoint: Hashable, Sendable {
 /// Version 2 adds the member list after the tail segment. It is written only if there is a member
 /// list, so the first release can read a cluster whose membership never changed.
 ///
-/// Version 3 is written only if a segment has holes. After the tail segment, one byte indicates
-/// whether the member list follows. Then each sealed segment has a list of its holes, each encoded
-/// as its distance in bytes from the previous one.
+/// Version 3 is written only if a segment has holes (compacted records whose bytes remain). After
+/// the tail segment, one byte indicates whether the member list follows. Then each sealed segment
+/// has a list of its holes, each encoded as its distance in bytes from the previous one.
 ///
 /// Version 4 is version 3 followed by the `AuthStore`. It is written only after that has changed.
 struct KeySpaceManifest {
@@ -47,7 +47,7 @@ struct KeySpaceManifest {
   var attributes: [KeySpace.MemberAttributes] = []
   var memberList: MemberList?
   var segments: [SegmentID] = []
-  /// The start offsets of the holes in each segment.
+  /// For each segment, the offsets of its holes: compacted records whose bytes remain.
   var holes: [[UInt32]] = []
   var tail = Bytes()
 

@@ -4,7 +4,7 @@ import EtcdAPI
 /// Rebuilds a key space from a manifest and its segments. They may come from a peer, so everything
 /// is validated and nothing traps.
 ///
-/// Add each segment that `next` names, then call `finish`.
+/// Add each segment that `next` names, then call `buildKeySpace`.
 public struct KeySpaceRestorer: ~Copyable {
   private let manifest: KeySpaceManifest
   private var space: KeySpace

@@ -17,7 +17,7 @@ struct Lease {
   var sortedKeys: [Bytes] { keys.sorted() }
 }
 
-/// All leases. Times are in cluster milliseconds, which the log carries.
+/// All leases. Times are milliseconds of cluster time, the leader's timestamp in each log entry.
 struct Lessor {
   private var leases: [Int64: Lease] = [:]
   private var queue = Heap<ExpiryQueueEntry>()

@@ -8,8 +8,8 @@ public struct IncrementalHash {
   private let compacted: Int64
   /// The newest revision that is hashed.
   private let hashedRevisionMax: Int64
-  /// A record at or before the compacted revision is hashed only if it held its key's current value
-  /// at this revision.
+  /// The revision that decides which old records are hashed: a record at or before the compacted
+  /// revision is hashed only if it was its key's current value at this revision.
   private let current: Int64
   /// The store's revision at the start.
   private let revision: Int64

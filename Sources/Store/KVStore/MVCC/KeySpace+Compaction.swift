@@ -3,14 +3,14 @@ import EtcdAPI
 
 /// The progress of a physical compaction, which processes segments in log order.
 ///
-/// Each segment takes three steps: its records are filtered; the dropped ones become holes, or the
-/// retained ones are copied to a new segment; and keys whose last record was a deletion are removed
-/// from the index.
+/// For each segment, it first selects the records to retain. It then either marks the others as
+/// removed ("holes") or copies the retained ones to a new segment. Finally, it removes from the
+/// index the keys whose last record was a deletion.
 struct CompactionProgress {
   let target: Int64
   /// Whether segments that still contain compacted records must all be rewritten (Defragment).
   var removesHoles = false
-  /// The first ordinal of the next segment to process.
+  /// The ordinal (position in the log) of the first record of the next segment to process.
   var next: UInt64 = 0
   var scan: SegmentScan?
   var cleanup: IndexCleanup?

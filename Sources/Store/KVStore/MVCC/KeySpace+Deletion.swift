@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 
-/// The deletion of a key range, which may take several steps but creates one revision.
+/// The deletion of a key range, which may be applied in several parts but creates one revision.
 struct RangeDeletion {
   let request: DeleteRangeRequest
   var write: WriteContext
@@ -38,7 +38,7 @@ extension KeySpace {
     return true
   }
 
-  /// Returns the index values of the next live keys, and advances past them.
+  /// Returns the key index's values for the next keys to delete, and advances `deletion` past them.
   private func nextIndexValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)

@@ -1,7 +1,7 @@
 public import Base
 
-/// Single-key requests are dominated by memory latency. Prefetching several keys overlaps their
-/// cache misses, and does not change any response.
+/// Prefetching of keys. Single-key requests are dominated by memory latency, and prefetching
+/// several keys overlaps their cache misses. It does not change any response.
 extension KeySpace {
   /// The number of keys that are prefetched together.
   public static let prefetchedKeysMax = 32

@@ -1,8 +1,8 @@
 import Base
 public import EtcdAPI
 
-/// The limit on the keys that one transaction visits. A transaction is not interrupted, and nested
-/// ones can repeat a large range 100,000 times within the request size limit.
+/// Limits the keys that one transaction visits. A transaction cannot be interrupted, and with
+/// nesting, a request within the size limit can read a large range 100,000 times.
 extension KeySpace {
   /// The number of keys that any transaction may visit.
   static let scannedKeysMin = 4_000_000

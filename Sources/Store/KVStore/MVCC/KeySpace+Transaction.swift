@@ -159,8 +159,8 @@ extension Compare {
   }
 
   /// Returns a negative, zero or positive number if the record's field is less than, equal to or
-  /// greater than the request's value. A union value of another target counts as zero (etcd
-  /// compareKV).
+  /// greater than the request's value. As in etcd's compareKV, the request's value counts as zero
+  /// if `targetUnion` does not match `target`.
   private func comparisonResult(of record: LogRecord?) -> Int {
     let fields = record?.knownFields ?? LogRecord.KeyValueFields()
     var expected: Int64 = 0

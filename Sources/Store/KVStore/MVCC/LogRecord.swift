@@ -47,9 +47,9 @@ struct LogRecord {
 
   /// The body's fields after the key, or nil if the body is not a KeyValue as `append` writes it.
   ///
-  /// Each field has a variable of its own: with one `KeyValueFields` that a loop fills, Swift 6.3.1
-  /// lost the last field's store in release builds (`a key moves to the lease of its last put`
-  /// caught it).
+  /// Each field is parsed into its own variable. If a loop fills one `KeyValueFields` instead,
+  /// Swift 6.3.1 drops the last assignment in release builds. The test `a key moves to the lease of
+  /// its last put` detects that.
   var fields: KeyValueFields? {
     let end = body.upperBound
     var position = keyRange.upperBound

@@ -96,7 +96,7 @@ struct LogSegment {
     ordinals.isEmpty ? firstOrdinal + UInt64(slot) : ordinals[slot]
   }
 
-  /// Returns the slot of the record with this ordinal, or nil if it was compacted.
+  /// Returns the slot (index in this segment) of the record with this ordinal, or nil if compacted.
   func slot(of ordinal: UInt64) -> Int? {
     guard !isEmpty, ordinal >= firstOrdinal, ordinal <= lastOrdinal else { return nil }
     if ordinals.isEmpty { return Int(ordinal - firstOrdinal) }

@@ -93,7 +93,7 @@ struct RevisionLog: ~Copyable {
 
   /// Returns the ordinal of the first record with at least this main revision, or `nextOrdinal`.
   func ordinal(atOrAfterRevision revision: Int64) -> UInt64 {
-    // Only the tail can be empty.
+    // Exclude the last segment if it is empty. No other segment can be empty.
     let filled = segments[tail].isEmpty ? tail : segments.count
     let segment = firstIndexByBinarySearch(filled) { segments[$0].lastRevision < revision }
     guard segment < filled else { return nextOrdinal }

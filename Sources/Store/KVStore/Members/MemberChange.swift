@@ -4,9 +4,9 @@ public import Protobuf
 
 /// A client's request to change the membership, as the body of a command.
 ///
-/// Only the leader knows which members are alive, so it adds its decision before proposing the
-/// command. It is encoded as a protobuf message: action (field 1), member (2), new member list (3)
-/// or rejection (4), and replacement ID (5).
+/// Only the leader knows which members are alive, so it adds the new member list or a rejection
+/// before it proposes the command. It is encoded as a protobuf message: action (field 1), member
+/// (2), new member list (3) or rejection (4), and replacement ID (5).
 public struct MemberChange: Hashable, Sendable {
   public enum Action: UInt64, Sendable {
     case add = 1
@@ -61,7 +61,7 @@ public struct MemberChange: Hashable, Sendable {
 
 /// The reason why a membership change was rejected. The raw values are part of the log format.
 public enum MemberChangeError: UInt64, Error, Sendable {
-  /// Another change was applied between the leader's decision and this command.
+  /// Another membership change was applied after the leader had validated this one.
   case overtaken = 1
   case notFound = 2
   case idExists = 3

@@ -11,7 +11,7 @@ struct WatchRecordBatch {
   private var withPrevious: [Range<Int>] = []
   /// The linked lists of events per watcher: a record index and the next link.
   private(set) var links: [(record: Int, next: Int)] = []
-  /// The slots of the watchers that have events, in order of their first event.
+  /// The `WatcherRegistry` slots of the watchers that have events, in order of their first event.
   var touched: [Int] = []
 
   mutating func add(_ record: LogRecord) -> Int {

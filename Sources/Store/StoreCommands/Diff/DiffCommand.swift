@@ -59,8 +59,8 @@ private struct DiffSession {
   var printer: DiffPrinter
 
   private static let pageKeys: Int64 = 500
-  /// The reads per transaction: within etcd's operation limit, and a multiple of 2 and 3 so that no
-  /// group of keys is split.
+  /// The maximum reads per transaction. It is within etcd's operation limit, and a multiple of 2
+  /// and 3 so that the two or three keys of one row are read together.
   private static let readsMax = 126
 
   mutating func run(watches: Bool) async throws(CommandFailure) {

@@ -3,7 +3,7 @@ import EtcdAPI
 import Protobuf
 import StoreClient
 
-/// The source or target store of a copy. Its failures include its name.
+/// A client of the source or target store of an import or mirror. Its errors name that store.
 struct ImportStoreClient: Sendable {
   let name: String
   let client: StoreClient

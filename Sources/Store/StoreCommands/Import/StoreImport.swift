@@ -26,7 +26,7 @@ struct StoreImport {
   private static let requestBytes = 512 << 10
   private static let leasesPerRequest = 10_000
   private static let tick = Duration.milliseconds(100)
-  /// The number of ticks for which etcd must have no writes before the cut-over.
+  /// The number of ticks for which etcd must have no writes before clients switch to the target.
   private static let requiredIdleTicks = 10
 
   private enum ImportEvent: Sendable {
@@ -132,7 +132,7 @@ struct StoreImport {
     return count
   }
 
-  /// Applies etcd's changes until the cut-over is requested and etcd is idle.
+  /// Applies etcd's changes until the switch to the target is requested and etcd is idle.
   private mutating func applyChangesUntilCutover(waitsForEnter: Bool) async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<ImportEvent>.makeStream()
     let inputTask = Task { [source, console, revision] in

@@ -30,7 +30,7 @@ final class PasswordWorkers {
   private let loop: EventLoop
   private let pool: WorkerPool
   private let cost: Int
-  /// One CPU stays free for the event loop.
+  /// Leave one CPU free for the event loop.
   private let threadCount = min(8, max(1, Machine.processorCount - 1))
   private var runningCount = 0
   private var waiting = Deque<QueuedJob>()

@@ -178,7 +178,7 @@ public struct BackupRestore {
     if existing.isEncrypted, !values.isGiven("encryption-key-file") {
       throw .keyFileNeeded(directory)
     }
-    // Reserve half of the revision bump for revisions that were issued after the checkpoint.
+    // The checkpoint may lag behind the log, so it must be within half of the revision bump.
     guard skipped > 0, let reached = existing.revision, reached > revision + skipped / 2 else {
       return
     }

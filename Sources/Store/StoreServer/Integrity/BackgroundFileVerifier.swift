@@ -37,7 +37,7 @@ final class BackgroundFileVerifier {
     nextPass = Machine.now() + passInterval
   }
 
-  /// Runs the checks for one `period`, and calls `report` on the event loop for each finding.
+  /// Verifies the next few files, and calls `report` on the event loop for any damage it finds.
   func verifyNextFiles(
     _ member: borrowing StoreMember, _ clusterIdentity: ClusterIdentity, on loop: EventLoop,
     report: @escaping (DetectedDamage) -> Void

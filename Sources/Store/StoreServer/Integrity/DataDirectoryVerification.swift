@@ -83,7 +83,7 @@ public struct DataDirectoryVerification: Sendable {
     let check = DirectoryCheckResult(memberConfiguration, on: disk, mark: mark) {
       StoreProcess.mapFile(of: $0, in: path)
     }
-    // The list is empty for a directory of the first release, which did not store one.
+    // The member list is empty for a directory of Keelson's first release, which stored none.
     let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
       let root = if case .log = error { disk.rootDirectory(of: "wal") } else { path }

@@ -71,7 +71,7 @@ final class IncomingPeerConnection: ChannelDelegate {
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
     PeerFraming.writeFrame(response.encoded, into: &buffer)
-    // A member that was offline for long may know only members that have since been replaced.
+    // Send the member list, because after a long absence the peer may know only former members.
     if isMemberListQuery || verdict == .otherMember {
       PeerFraming.writeFrame(transport.currentMemberList().encoded, into: &buffer)
     }

@@ -84,7 +84,7 @@ public struct PeerHandshake: Equatable, Sendable {
 }
 
 extension PeerHandshake.HandshakeStatus: CustomStringConvertible {
-  /// The verdict as the accepting member logs it.
+  /// The text that the accepting member logs for this status.
   public var description: String {
     switch self {
     case .accepted: "the peer is a member of this cluster"

@@ -31,7 +31,7 @@ extension ClusterIdentity {
   }
 
   /// Returns the identity for an existing data directory. If the flags specify another member or
-  /// cluster, it returns their identity, and the member then rejects the directory.
+  /// cluster, it returns the identity from the flags, so that the member rejects the directory.
   static func resolve(
     _ stored: MemberIdentity, saved: ClusterIdentity?, configuration: StoreConfiguration
   ) -> ClusterIdentity {

@@ -13,11 +13,11 @@ public struct InitialCluster: Equatable, Sendable {
   public struct Member: Hashable, Sendable {
     public let id: NodeID
     public let name: String
-    /// Sorted by text.
+    /// The peer URLs, sorted by their text.
     public let peerURLs: [MemberURL]
   }
 
-  /// Sorted by id.
+  /// The members, sorted by ID.
   public let members: [Member]
   public let id: UInt64
 

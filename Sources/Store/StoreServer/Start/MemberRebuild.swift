@@ -9,8 +9,8 @@ import Transport
 ///
 ///     data rejected --> request a new member ID --> archive the files --> join with the new ID
 ///
-/// The file `rolled-back` exists from the first step to the third, so that the member never
-/// participates again with its old ID. It has the format of `peers`.
+/// The file `rolled-back` exists from the rejection until the files are archived, so that the
+/// member never participates again with its old ID. It has the same format as the file `peers`.
 struct MemberRebuild {
   static let marker = "rolled-back"
 

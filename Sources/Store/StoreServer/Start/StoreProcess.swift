@@ -12,8 +12,8 @@ public enum StoreProcess {
   /// Serves on the calling thread until a signal or a failure, and logs any error.
   ///
   /// Returns the process' exit code: 0 after a signal, 1 after a failure. After a repair the
-  /// process restarts itself with `arguments`. The main event loop reads and discards
-  /// `livenessSignal`.
+  /// process restarts itself with `arguments`. The main event loop consumes `livenessSignal`, which
+  /// shows the cluster supervisor that the loop is running.
   public static func run(
     _ configuration: StoreConfiguration, arguments: [String], livenessSignal: Signal
   ) -> Int32 {

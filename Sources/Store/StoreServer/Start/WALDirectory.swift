@@ -112,9 +112,9 @@ struct WALDirectory: Equatable, Sendable {
     try Files.syncDirectory(dataDirectory)
   }
 
-  /// Moves the log of an archived data directory to `WAL/before-...`, so that the archive stays
-  /// complete. A restore, a rebuild or a discarded log has already moved the link to
-  /// `DATA/before-...`.
+  /// Moves the log to `WAL/before-...` if its data directory was archived, so that the archive
+  /// stays complete. A restore, a rebuild or `--discard-log-from` has already moved the symbolic
+  /// link to `DATA/before-...`.
   private func archiveOldLog(_ found: Bytes?) throws(StartError) {
     guard let (name, link) = archivedLink else { return }
     let owner = try Self.readID(in: Files.directory(of: link))

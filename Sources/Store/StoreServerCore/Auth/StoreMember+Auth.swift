@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A command that waits until it is known whether every member supports its format.
+/// A command that is delayed until it is known whether every member supports its log format.
 struct WriteAwaitingFormatCheck {
   var command: KVCommand
   let until: Instant
@@ -148,7 +148,7 @@ extension StoreMember {
 }
 
 extension PasswordJob {
-  /// Returns the request of `Work.hash` with the hash in it; nil for other work.
+  /// Returns the request of an `Operation.hash` job with the hash in it, or nil for other jobs.
   public func requestWithPasswordHash(with hash: Bytes) -> ClientEvent? {
     guard case .hash(let method, let identity, let request) = work else { return nil }
     // In protobuf, the last occurrence of a field wins.

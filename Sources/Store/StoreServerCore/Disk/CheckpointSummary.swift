@@ -4,7 +4,7 @@ import KVStore
 /// Information about a data directory that is read from its manifest alone.
 public struct CheckpointSummary: Sendable {
   public let isEncrypted: Bool
-  /// A revision that the member had reached. Nil if the manifest is damaged or its key is missing.
+  /// A revision that the member had reached. Nil if the manifest is damaged or cannot be decrypted.
   public let revision: Int64?
 
   public static var file: FilePath { CheckpointManifest.file }

@@ -32,7 +32,7 @@ public struct MemberIdentity: Equatable, Sendable {
 ///   does.
 /// - `member.new`: the identity while the directory is being created. Other files are invalid then.
 /// - `applied`: the last applied entry at a clean shutdown (`AppliedEntryMark`). Written by the
-/// server.
+///   server.
 /// - `peers`: the last known addresses of the other members. Written by the server.
 /// - `promises`: the disk watermarks of the other members (`PeerWatermarks`).
 /// - `log-end`: how far the log is durable (`LogEndFile`).

@@ -123,7 +123,7 @@ extension StoreMember {
       snapshot: SnapshotMetadata(last: last, configuration: ClusterConfiguration(voters: voters)),
       durableFloor: durableFloor, state: content.manifest)
     do throws(DiskError) {
-      // Loading or creating the directory has left only complete segments in it.
+      // Skip existing segment files: loading or creating the directory removed any incomplete ones.
       let written = Set(try disk.list(MemberDirectory.checkpoints))
       for id in content.segments where !written.contains(id.fileName) {
         guard let bytes = state.copyOfSegment(id) else {

@@ -34,7 +34,7 @@ public struct CheckpointRepair {
   }
 
   private struct Download {
-    /// The manifest to install; nil while the source's manifest is being fetched.
+    /// The manifest to install; nil while the peer's manifest is being fetched.
     var target: CheckpointManifest?
     var sourceIndex = LogIndex.zero
     /// The segments to fetch. The last one is being fetched.
@@ -150,8 +150,8 @@ public struct CheckpointRepair {
     isFinished = true
   }
 
-  /// Chooses the local checkpoint if the source has all its missing segments. Otherwise it chooses
-  /// the source's checkpoint, unless that would lose entries.
+  /// Chooses the local checkpoint if the peer has all of its missing segments. Otherwise it chooses
+  /// the peer's checkpoint, unless that would lose entries.
   private func checkpointToInstall(for remote: CheckpointFiles) throws(MemberError)
     -> CheckpointFiles?
   {

@@ -32,36 +32,36 @@ struct HashCheckState {
   }
 
   private(set) var round: ComparisonRound?
-  /// The start of the next round; nil until the first one has ended.
+  /// When the next comparison starts; nil until the first one has ended.
   private var due: Instant?
   private var computations: [HashComputation] = []
   /// The last result, which an idle member does not compute again.
   private var cached: (point: HashedLogPosition, hash: UInt64)?
-  /// The lowest index for which requests are served.
+  /// The lowest log index for which this member responds to hash requests.
   private var firstIndex = LogIndex.zero
 
-  /// The response of a member whose revisions contradict the request. No 32-bit hash equals it.
+  /// Sent instead of a 32-bit hash if the member's revisions contradict those in the request.
   static let revisionMismatch = UInt64.max
   static let retryPeriod = Duration.seconds(30)
 
   var hasWork: Bool { !computations.isEmpty }
   var hasEndedFirstRound: Bool { due != nil }
 
-  /// Call after an import, which can extend the last revision, and after loading a checkpoint,
-  /// which may contain one. The hash of that revision at an earlier index is then unknown.
+  /// Stops serving hashes for earlier log indexes. Call it after an import or loading a checkpoint,
+  /// because an import can add changes to the last revision and so change its hash.
   mutating func invalidateHashes(before index: LogIndex) {
     (firstIndex, cached, computations, round) = (index, nil, [], nil)
   }
 
-  /// Whether a round is in progress or must start.
+  /// Whether a comparison is in progress or must start.
   func isDue(at now: Instant) -> Bool { round != nil || due.map { $0 <= now } ?? true }
 
   mutating func startRound(_ point: HashedLogPosition, at now: Instant) {
     round = ComparisonRound(point: point, startedAt: now)
   }
 
-  /// Records a member's hash, and returns the round if the hash belongs to it. `deadline` is that
-  /// of a request, and is passed with the local hash only.
+  /// Records a member's hash, and returns the current comparison if the hash belongs to it. Pass
+  /// `deadline`, the usual request deadline, only with this member's own hash.
   mutating func recordHash(
     _ hash: UInt64, at point: HashedLogPosition, from member: NodeID, now: Instant,
     deadline: Instant?
@@ -72,7 +72,7 @@ struct HashCheckState {
     return round
   }
 
-  /// Ends the round, if there is one, and reports the peers whose hashes differ from member `id`'s.
+  /// Ends the current comparison, if any, and reports the peers whose hashes differ from `id`'s.
   mutating func endRound(of id: NodeID, nextDue: Instant, into output: inout MemberOutput) {
     due = nextDue
     guard let round = round.take(), let local = round.hashes[id] else { return }

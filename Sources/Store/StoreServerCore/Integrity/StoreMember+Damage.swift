@@ -34,7 +34,7 @@ extension StoreMember {
 
   /// Stops the member because a file is damaged, unless the file is no longer in use.
   mutating func handleVerificationFailure(_ path: FilePath) {
-    // A snapshot transfer may overwrite segment files. The next pass checks them again.
+    // Ignore segment files while a snapshot transfer may overwrite them. They are verified later.
     if snapshots.isReceiving, path.directory == MemberDirectory.checkpoints { return }
     if storedFiles.contains(where: { $0.path == path }) { output.stop(.damaged(path)) }
   }

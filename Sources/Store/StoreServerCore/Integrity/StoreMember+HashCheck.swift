@@ -5,12 +5,12 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  /// Whether clients are rejected because the check at startup has not ended.
+  /// Whether clients are rejected because the first hash comparison with the peers has not ended.
   var awaitsInitialHashCheck: Bool {
     configuration.limits.requiresInitialHashCheck && !hashCheck.hasEndedFirstRound
   }
 
-  /// Starts a round when it is due, repeats unanswered requests, and ends a round that timed out.
+  /// Starts a hash comparison when due, repeats unanswered requests, and ends one that timed out.
   mutating func tickHashCheck() {
     guard catchUp.isComplete, !keySpace.isApplying, hashCheck.isDue(at: now.instant) else { return }
     let peers = raft.configuration.voters.filter {

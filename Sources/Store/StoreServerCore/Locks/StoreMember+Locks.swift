@@ -105,7 +105,7 @@ extension StoreMember {
       member.lockCalls[origin]?.createRevision = createRevision
       if call.isAbandoned { return member.leaveLockQueue(origin) }
       member.lockCalls[origin]?.phase = .checking
-      // The applied state includes this call's own write, so it is current enough.
+      // A serializable read suffices, because the applied state includes this call's own write.
       member.enqueueRead(.lockQueue, origin, call.identity, isSerializable: true)
     }
   }

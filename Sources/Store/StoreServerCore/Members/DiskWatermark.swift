@@ -31,7 +31,7 @@ struct DiskWatermark: Equatable {
 }
 
 extension DiskWatermark {
-  /// A watermark that no disk violates, used for a peer without a recorded one.
+  /// A watermark that no disk is behind, used for a peer that has not reported one.
   static let empty = DiskWatermark(incarnation: 0, position: DurableRaftPosition())
 
   init(from reader: inout ByteReader) throws(ByteReaderError) {

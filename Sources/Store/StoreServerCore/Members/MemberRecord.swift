@@ -28,7 +28,7 @@ struct MemberRecord: Equatable {
 }
 
 extension MemberRecord {
-  /// Fails for a record of a later version that this one cannot read.
+  /// Decodes a published member record. Returns nil if this release cannot read its format.
   init?(decoding bytes: Bytes) {
     do throws(ProtobufError) {
       self.init(member: try Member(decoding: bytes))

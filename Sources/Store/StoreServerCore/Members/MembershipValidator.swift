@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// The leader's knowledge of the members, which validates membership changes and determines the
-/// next Raft configuration.
+/// Validates membership changes and determines the next Raft configuration, from what the leader
+/// knows about the members.
 ///
 /// A new voter is a Raft learner until it has started and caught up. Adding one therefore never
 /// loses the quorum, even with a wrong address.

@@ -44,8 +44,8 @@ public struct PeerWatermarks {
     watermarks[peer]?.position.index ?? .zero
   }
 
-  /// Records a peer's watermark, unless the peer started with a disk that violates the previous
-  /// one.
+  /// Records a peer's watermark, unless the peer started with a disk that is behind its previous
+  /// watermark.
   mutating func record(
     _ watermark: DiskWatermark, of peer: NodeID, startedAt startup: DiskWatermark
   ) {

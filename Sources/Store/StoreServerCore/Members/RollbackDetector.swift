@@ -30,21 +30,21 @@ struct RollbackDetector {
 
   mutating func scheduleWrite(at instant: Instant) { nextWrite = instant }
 
-  /// Watermarks are exchanged once per `period` ticks.
+  /// Counts a tick and returns what is due. Watermarks are exchanged once per `period` ticks.
   mutating func tick(period: Int) -> (isExchangeDue: Bool, isPingDue: Bool) {
     ticks += 1
     return (ticks % period == 0, ticks / period % Self.exchangesPerPing == 1)
   }
 
-  /// `index` is the last index that is committed and durable.
+  /// Returns the frame that reports this member's watermark. `index` is committed and durable.
   func makeWatermarksFrame(for peer: NodeID, index: LogIndex) -> PeerFrame {
     let position = DurableRaftPosition(term: durableTerm, index: index)
     let own = DiskWatermark(incarnation: startup.incarnation, position: position)
     return .watermarks(own, startup: startup, receiver: watermarks[peer] ?? .empty)
   }
 
-  /// Records a peer's watermark, or returns the reason to stop if this member's disk is behind
-  /// `own`.
+  /// Records a peer's watermark. Returns a reason to stop if this member started with a disk that
+  /// is behind `own`, the watermark that the peer has recorded for this member.
   mutating func receiveWatermark(
     _ watermark: DiskWatermark, startup peerStartup: DiskWatermark, own: DiskWatermark,
     from peer: NodeID

@@ -33,7 +33,7 @@ extension StoreMember {
 
   /// Returns the newest log format that a member is known to support.
   func supportedLogFormat(of id: NodeID) -> UInt64 {
-    // The leader may have to validate a command before it has published its own record.
+    // Use this member's own format directly, because a leader may not have published it yet.
     if id == configuration.id, id == raft.leader || membership.memberList.members.count == 1 {
       return configuration.format
     }

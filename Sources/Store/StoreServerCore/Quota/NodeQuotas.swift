@@ -4,10 +4,10 @@ import KVStore
 
 /// This member's estimate of the space that each node uses. It is not replicated.
 ///
-/// Measuring reads all of a node's keys, so writes are added to the last measurement until they
-/// amount to a fraction of the limit.
+/// An exact measurement reads all of a node's keys. So the sizes of new writes are added to the
+/// last measurement, and a node is measured again after it has written a sixteenth of its limit.
 struct NodeQuotas {
-  /// The accounts by common name. Never iterated.
+  /// The usage of each node, by the common name of its certificate. Never iterated.
   fileprivate var accounts: [Bytes: NodeQuotaUsage] = [:]
 
   fileprivate static let accountsMax = 20_000

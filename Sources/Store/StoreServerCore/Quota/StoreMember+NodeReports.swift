@@ -5,9 +5,9 @@ import KVStore
 extension StoreMember {
   /// Rejects a put by the controller manager to a key that belongs to a node.
   ///
-  /// Its role covers all of `/nodes/`, because it writes the keys with every node's desired state
-  /// and deletes the reports of removed nodes. The check runs before the proposal, so members of
-  /// different versions still apply the log alike.
+  /// The controller manager's role covers all of `/nodes/`, because it writes the keys with every
+  /// node's desired state and deletes the reports of removed nodes. The check runs before the
+  /// proposal, so members of different versions still apply the log alike.
   func rejectControllerWriteToNodeKey(
     _ identity: ClientIdentity?, _ kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) {

@@ -48,7 +48,7 @@ extension StoreMember {
     propose(kind, body, identity, for: client)
   }
 
-  /// Raises the alarm at the quota and clears it once there is space again. Called by the leader.
+  /// Raises NOSPACE when the quota is reached, and clears it when space is free. Leader only.
   mutating func updateNoSpaceAlarm() {
     guard !systemProposals.isPending(.alarm, pendingWrites) else { return }
     if keySpace.hasAlarm(.nospace) {

@@ -14,7 +14,7 @@ struct AvailabilityChecker: HistoryChecker {
   }
 
   private var states: [String: DeploymentState] = [:]
-  /// For each ReplicaSet, the minimum availability when it was last scaled down.
+  /// For each ReplicaSet, the Deployment's required available pods at the set's last scale-down.
   private var minWhenScaledDown: [String: Int64] = [:]
   /// For each ReplicaSet, the pods that were unavailable when it was last scaled down. They may be
   /// deleted even if they have become available since.
@@ -50,8 +50,8 @@ struct AvailabilityChecker: HistoryChecker {
     guard after < before else { return }
     minWhenScaledDown[set.meta.uid] = state.bounds.availableMin
     let unavailable = view.activePods(ofSet: set.meta.uid).filter { !$0.isAvailable }
-    // If the ReplicaSet keeps some replicas, the controller must prefer to keep the pods that have
-    // become available since.
+    // Exempt the unavailable pods only if the ReplicaSet is scaled to zero. Otherwise the
+    // controller must prefer to keep those that become available later.
     expendablePods[set.meta.uid] = after == 0 ? Set(unavailable.map(\.meta.uid)) : []
   }
 

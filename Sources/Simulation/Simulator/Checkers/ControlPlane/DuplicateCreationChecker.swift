@@ -6,7 +6,7 @@ import ReconcilerKit
 /// ReplicaSets have the same template.
 struct DuplicateCreationChecker: HistoryChecker {
   static let name = "decision"
-  /// For each ReplicaSet, the desired replicas of each generation since the observed one.
+  /// For each ReplicaSet, `spec.replicas` of each generation from `status.observedGeneration` on.
   private var desiredReplicas: [String: [Int64: Int64]] = [:]
 
   mutating func findViolation(_ moment: ObservedRevision) -> String? {

@@ -3,9 +3,9 @@ import EtcdAPI
 import JSON
 import Objects
 
-/// Checks that every write of a leader-elected reconciler came from the leader, the oldest
-/// candidate, at the time the store applied it. The writer is identified from the recorded calls,
-/// and the component from the content of the write, without asking any component.
+/// Checks that every write of a leader-elected component came from the process that was the leader
+/// (the oldest election candidate) when the store applied it. The recorded Txns identify the
+/// process, and the written keys identify the component.
 struct LeadershipChecker: HistoryChecker {
   static let name = "leadership"
   /// By component: each candidate's creation revision and lease.
@@ -24,7 +24,7 @@ struct LeadershipChecker: HistoryChecker {
   }
 
   private func violation(in moment: ObservedRevision) -> String? {
-    // Candidates create and delete their own keys.
+    // Writes to election keys need no leadership, because each candidate writes its own key.
     let isElection = moment.changes.allSatisfy { $0.key.collection == .candidates }
     guard !moment.authors.isEmpty, !isElection,
       let component = Self.writingComponent(moment) ?? Self.declaredComponent(moment.authors)
@@ -65,7 +65,7 @@ struct LeadershipChecker: HistoryChecker {
       && old.json["metadata"] == new.json["metadata"]
   }
 
-  /// Returns the component whose candidate key appears in the compares of these Txns.
+  /// Returns the component whose leader election key appears in the compares of these Txns.
   private static func declaredComponent(_ authors: [TxnTracker.TrackedTxn]) -> String? {
     for compare in authors.flatMap(\.txn.compare) where compare.rangeEnd.isEmpty {
       if case .candidate(let component, _) = StoreKey(compare.key) { return component }

@@ -7,7 +7,7 @@ struct PodNameUniquenessChecker {
   /// The name of each running pod, by node and UID.
   private var running: [String: [String: String]] = [:]
 
-  /// `pods` maps the UID of each pod now running on the node to its namespace and name.
+  /// Checks a node's running pods. `pods` maps each pod's UID to its namespace and name.
   mutating func checkRunningPods(_ pods: [String: String], on node: String) -> String? {
     running[node] = pods
     var locations: [String: String] = [:]

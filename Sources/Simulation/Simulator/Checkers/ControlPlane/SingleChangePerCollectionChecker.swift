@@ -4,8 +4,8 @@ import ObjectRules
 import Objects
 
 /// Checks that a revision changes at most one object of each API collection, because a client that
-/// resumes a watch at a resourceVersion would miss the second. The exceptions are Events that
-/// expire with their lease, and quotas charged for the same object; API servers resend those.
+/// resumes a watch at a resourceVersion would miss the second. Events that expire with one lease
+/// and ResourceQuotas that count the same object are exempt, because API servers resend them.
 struct SingleChangePerCollectionChecker: HistoryChecker {
   static let name = "one-object"
 

@@ -21,7 +21,7 @@ struct SurgeChecker: HistoryChecker {
       guard let podsMax = bounds[deployment.meta.uid]?.podsMax else { continue }
       let now = Self.committedPodCount(by: deployment, in: moment.view)
       let before = committedPods.updateValue(now, forKey: deployment.meta.uid) ?? 0
-      // Adopting orphans may exceed the limit.
+      // Adopting orphaned objects is exempt, because it can legitimately exceed the limit.
       if now > podsMax, now > before, !moment.changes.contains(where: Self.isAdoption) {
         problem = "\(deployment.meta.name) has or awaits \(now) pods and may have \(podsMax)"
       }

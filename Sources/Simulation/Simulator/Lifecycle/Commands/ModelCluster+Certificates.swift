@@ -17,7 +17,7 @@ extension ModelCluster {
         at: time(on: host), validity: certificateSettings.leafValidity)
   }
 
-  /// Renews the certificates if they are due. Only a control plane host signs its own.
+  /// Renews due certificates. A control plane host signs its own, and other hosts request theirs.
   mutating func renewCertificates(on host: Int) throws -> [ModelEffect] {
     guard hosts[host].roles.contains(.controlPlane) else {
       return hasCurrentCertificate(host) ? [] : try requestCertificates(for: host)

@@ -38,7 +38,7 @@ extension ModelCluster {
     }
   }
 
-  /// `change` also receives the host's current time.
+  /// Applies `change` to the host's stored `RestoreConflict`, passing the host's current time.
   mutating func updateRestoreConflict(
     on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void
   ) {
@@ -55,8 +55,8 @@ extension ModelCluster {
     if hosts[host].files.conflict.wasClusterServing(since: restore, bug: bug) || hasSingleCA {
       return updateRestoreConflict(on: host) { $0.recordOtherCluster(at: address, now: $1) }
     }
-    // Each restore advances the clock by a minute first, so only processes at least that old can
-    // predate it.
+    // Each restore first advances the clock by a minute, so a process that started before the
+    // restore is at least a minute old.
     let isOlder = now.milliseconds - (hosts[host].processes?.started ?? now).milliseconds >= 60_000
     checkInvariant(
       !isOlder || servingStoreThatHasNode(on: host) == nil,

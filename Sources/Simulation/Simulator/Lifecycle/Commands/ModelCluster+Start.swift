@@ -3,8 +3,8 @@ import ClusterCore
 
 /// Simulates `keelson up`.
 extension ModelCluster {
-  /// `waits` is false for a start at boot. A host that has a restore journal starts only if
-  /// `isRestoring` is set.
+  /// Returns the effect that starts a host. `waits` is whether it waits for the processes to be
+  /// ready. A host with an unfinished restore starts only if `isRestoring` is set.
   static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false)
     -> ModelEffect
   {
@@ -117,7 +117,7 @@ extension ModelCluster {
       history: updatedHostHistory(of: host, adding: store))
   }
 
-  /// Throws `HostList.Refusal` if the host must not run.
+  /// Performs a step of the host's registration. Throws `HostList.Rejection` if it must not run.
   mutating func perform(_ step: HostRegistrationPlan.Step, on host: Int, _ store: Int) throws
     -> [ModelEffect]
   {

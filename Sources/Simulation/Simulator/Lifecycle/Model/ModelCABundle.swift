@@ -24,7 +24,7 @@ struct ModelCABundle: Hashable {
       predecessors: predecessors.map(\.lifetime))
   }
 
-  /// `created` is the new CA that the `introduce` step adds.
+  /// Performs one step of a CA rotation. `created` is the new CA that the `introduce` step adds.
   mutating func apply(_ step: CARotationState.Step, created: ModelCA) {
     switch step {
     case .introduce: successor = created

@@ -14,7 +14,7 @@ struct ModelHost {
   /// The host's side of a network partition. Only hosts on the same side can reach each other.
   var side = 0
   var isFirewalled = false
-  /// Whether the host runs a trial restore, which gets no API virtual IP.
+  /// Whether the host runs a cluster that was restored as a test, which gets no API virtual IP.
   var isTrial = false
   var clockOffsetMilliseconds: Int64 = 0
   var installedVersion = 1

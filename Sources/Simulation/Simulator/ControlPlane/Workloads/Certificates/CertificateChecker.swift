@@ -18,7 +18,7 @@ struct CertificateChecker: HistoryChecker {
     guard let new = change.new.map({ SigningRequest($0.json) }) else {
       let decided = old.conditions.last?.lastUpdateTime
       let seconds = decided.map { (moment.at.wall.milliseconds - $0.milliseconds) / 1000 } ?? 0
-      // The clock of a process is up to half a second ahead.
+      // Allow one second less than an hour, because a process's clock may be half a second ahead.
       return seconds < 3599 ? "\(name) is removed \(seconds) s after its decision" : nil
     }
     if new.certificate != old.certificate {

@@ -9,7 +9,7 @@ import Schemas
 /// Runs an add-on's controller as a reconciler, with one store transaction for each API request.
 ///
 /// Unlike in a real cluster, every write fails if its target object has changed, and the controller
-/// keeps no state between plans.
+/// keeps no state between reconciliations.
 struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   let name: String
   let electsLeader = true

@@ -34,8 +34,8 @@ struct JobCountChecker: HistoryChecker {
   private var tallies: [String: JobPodTally] = [:]
 
   private struct JobPodTally {
-    /// Pods whose finalizer was removed in phase Succeeded. A pod that was deleted first may count
-    /// as failed.
+    /// The number of pods whose finalizer was removed in phase Succeeded. A pod that was deleted
+    /// before it succeeded may count as failed.
     var succeeded: Int64 = 0
     /// Other pods whose finalizer was removed, except those that the Job no longer needed.
     var failed: Int64 = 0

@@ -47,7 +47,7 @@ private struct JobExpiryChecker: HistoryChecker {
     guard let job = moment.changes.first(where: { $0.kind == .job && $0.isDeletion })?.old else {
       return nil
     }
-    // The clocks of processes are less than a second ahead.
+    // Allow one second, because a process's clock may be ahead by almost that much.
     guard let end = job.finalJobCondition?.lastTransitionTime,
       let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished,
       end.adding(seconds: seconds - 1) < moment.at.wall

@@ -42,8 +42,8 @@ extension RollingUpdateScenario {
     [RequiredEvent("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
   }
 
-  /// Reports each of the status fields `counters` whose value is not `count`, and whether the
-  /// number of ControllerRevisions is wrong.
+  /// Returns a message for each status field in `counters` whose value is not `count`, and one if
+  /// there are not exactly two ControllerRevisions.
   func differences(of counters: [String], from count: Int, in view: ClusterView) -> [String] {
     guard let set = view[Self.key], case let status = AnyKind.Object(set).status,
       status.observedGeneration == set.meta.generation
