@@ -16,7 +16,7 @@ import Testing
     return request
   }
 
-  @Test func `a dashboard request is passed on with its user's RBAC permissions`() throws {
+  @Test func `a dashboard request is authorized with its user's RBAC permissions`() throws {
     let scenario = RBACScenario()
     scenario.clusterRole("store", [["nonResourceURLs": ["/page/api/store"], "verbs": ["get"]]])
     scenario.bindCluster("store", to: RBACScenario.user("ada"))
@@ -31,7 +31,9 @@ import Testing
     #expect(scenario.code(nil, "GET", "/pages") == 403)
   }
 
-  @Test func `a session requires both the key header and the cookie of its port`() {
+  @Test
+  func `a session requires both the keelson-page-key header and the cookie for the server's port`()
+  {
     func secret(_ fields: HeaderFields) -> String? {
       DashboardCookie(of: request(fields)).sessionSecret
     }

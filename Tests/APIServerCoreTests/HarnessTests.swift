@@ -3,7 +3,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `API servers over one store` {
+@Suite struct `API servers that share one store` {
   private let map: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "cf"], "data": ["a": "1"],
   ]

@@ -9,7 +9,7 @@ import Testing
 
 /// A starting API server lists all objects page by page. It decodes one page while the next
 /// arrives, and serves requests once it has them all.
-@Suite struct `The initial list` {
+@Suite struct `Loading the watch cache at startup` {
   private var cache = WatchCache()
   private var random = PRNG(seed: 1)
 

@@ -134,7 +134,7 @@ import Testing
         """)
   }
 
-  @Test func `an invalid patch result is reported with the field path patch`() {
+  @Test func `an invalid patch result gets a 422 that names patch as the invalid field`() {
     let harness = harness()
     let unknown = patch(
       harness, Self.merge, #"{"zz":1}"#, query: "?fieldValidation=Strict")
@@ -321,7 +321,7 @@ import Testing
     #expect(harness.send("GET", "\(maps)/aq").code == 404)
   }
 
-  @Test func `a repeated apply undoes a change that the cache has not received`() {
+  @Test func `a repeated apply overwrites another server's change even if the cache lags`() {
     let harness = harness()
     let (path, query) = ("\(maps)/ap", "?fieldManager=m1&force=true")
     let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ap\ndata:\n  a: '1'\n"

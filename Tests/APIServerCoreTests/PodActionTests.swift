@@ -192,7 +192,7 @@ import Testing
     #expect(server.calls.count(where: isTxn) - before <= 2 * names.count)
   }
 
-  @Test func `an outdated budget status does not allow evicting a needed pod`() {
+  @Test func `an eviction is rejected if the budget's status overstates the healthy pods`() {
     #expect(evict(harnessWithBudget(status(1).with("currentHealthy", 2))).code == 429)
   }
 
@@ -408,7 +408,7 @@ import Testing
     #expect(negative.json["metadata"]?["deletionGracePeriodSeconds"] == 1)
   }
 
-  @Test func `a namespace is finalized when it is empty`() {
+  @Test func `a terminating namespace is removed once it is finalized`() {
     let harness = harness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "default"]])
     let immortal = harness.send("DELETE", "/api/v1/namespaces/default")

@@ -34,7 +34,7 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
   }
 
   @Test(arguments: 1...UInt64(3))
-  func `cached lists equal the encoded JSON list while objects change`(seed: UInt64) throws {
+  func `a cached protobuf list matches the JSON list while objects change`(seed: UInt64) throws {
     let harness = APIHarness(namespace: "w", maps: 200)
     var random = PRNG(seed: seed)
     for round in 0..<20 {

@@ -85,7 +85,7 @@ import Testing
     ("kube-system", "127.0.0.1:9090", true), ("w", "127.0.0.1:9090", false),
     ("kube-system", "169.254.1.1:80", false), ("kube-system", "localhost:80", false),
   ])
-  func `the proxy reaches a host process only if an administrator allows it`(
+  func `the proxy reaches a Service on the host only if a kube-system ConfigMap allows it`(
     namespace: String, address: String, isAllowed: Bool
   ) {
     scenario.create(
@@ -147,12 +147,14 @@ import Testing
       #"<script src="/a">1 <2</script><a href="/"#, #"<script src="/p/a">1 <2</script><a href="/p/"#
     ),
   ])
-  func `the proxy rewrites only a page's links to the pod`(page: String, changed: String?) {
+  func `the proxy rewrites only those links in an HTML page that point to the pod`(
+    page: String, changed: String?
+  ) {
     let links = ProxyLinkRewriter(prefix: "/p", origins: ["http://10.0.0.7:80"])
     #expect(Bytes(links.rewrittenPage(Array(page.utf8))).text == changed ?? page)
   }
 
-  @Test func `rewriting only inserts the prefix, even in malformed HTML`() {
+  @Test func `link rewriting only inserts the proxy's path prefix, even in malformed HTML`() {
     let pieces = ["<", ">", "a", " ", "href", "=", "\"", "'", "/", "!--", "-->", "script", "é"]
     let links = ProxyLinkRewriter(prefix: "/#", origins: ["http://10.0.0.7:80"])
     var random = PRNG(seed: 1)

@@ -302,7 +302,7 @@ extension Bytes {
     #expect(names == ["w/m0", "w/m2", "w/m4", "w/m6", "x/m0", "x/m2", "x/m4"])
   }
 
-  @Test func `a compacted page returns a token with which to continue`() {
+  @Test func `an expired continue token gets a 410 with a new token for the remaining items`() {
     let harness = APIHarness(namespace: "w", maps: 4)
     let first = harness.send("GET", "\(maps)?limit=2").json
     harness.put(map: 8)
@@ -462,7 +462,7 @@ extension Bytes {
     #expect(try YAMLDocument.documents(in: none.body).map(\.value) == [nothing])
   }
 
-  @Test func `a large list is sent in slices and waits for a slow client`() {
+  @Test func `a large list is sent in chunks and waits for a slow client`() {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.begin("GET", maps)
     #expect(harness.server.heads[list]?.code == 200)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `The change window` {
+@Suite struct `The buffer of recent changes for watches` {
   private func object(_ kind: Kind, _ name: String, _ revision: Int64) -> StoredObject {
     StoredObject(
       key: .object(ObjectKey(kind, namespace: "v", name: name)), json: JSONObject(),
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `a revision that changed several quotas is sent again`() {
+  @Test func `resuming at a revision that changed several quotas sends those changes again`() {
     let all = window(holding: 6)
     #expect(resumedChanges(all, .resourceQuota, after: 9) == ["a 11", "b 11", "a 12"])
     #expect(resumedChanges(all, .resourceQuota, after: 10) == ["a 11", "b 11", "a 12"])
@@ -54,7 +54,9 @@ import Testing
 
   /// The client may have missed one of the two changes, and one can no longer be sent.
   @Test(arguments: [2, 3])
-  func `a watch cannot resume at a revision with an evicted quota change`(count: Int) {
+  func `a watch cannot resume at a multi-quota revision once one of its changes is evicted`(
+    count: Int
+  ) {
     let rest = window(holding: count)
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
     #expect(resumedChanges(rest, .resourceQuota, after: 12) == [])
@@ -62,7 +64,8 @@ import Testing
     #expect(resumedChanges(rest, .pod, after: 10) == nil)
   }
 
-  @Test func `quota changes are sent again if only other changes were evicted`() {
+  @Test
+  func `a watch resumes at a multi-quota revision if only changes of other kinds were evicted`() {
     let rest = window(holding: 4)
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
     #expect(resumedChanges(rest, .resourceQuota, after: 10) == nil)
@@ -74,7 +77,7 @@ import Testing
     #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
   }
 
-  @Test func `a window that starts at a revision of several quotas sends them again`() {
+  @Test func `a buffer that starts at a revision with several quota changes sends them again`() {
     var window = RecentChangeBuffer(countMax: 6, bytesMax: 1 << 20)
     let (a, b) = (object(.resourceQuota, "a", 11), object(.resourceQuota, "b", 11))
     window.restart(at: 11, quotas: [a, b])
@@ -93,7 +96,9 @@ import Testing
   /// Simulates an API server that started at revision 12, received a change, and then loaded the
   /// earlier changes.
   @Test(arguments: [(7, 9), (4, 11), (3, 11), (2, 12), (1, 12)])
-  func `past changes are prepended, preferring the newest`(capacity: Int, start: Int64) {
+  func `older changes are prepended to the buffer, and the newest are kept if not all fit`(
+    capacity: Int, start: Int64
+  ) {
     var window = RecentChangeBuffer(countMax: capacity, bytesMax: 1 << 20)
     window.restart(at: 12)
     let first = window.end
@@ -109,7 +114,7 @@ import Testing
     #expect(quotas == (capacity == 7 ? ["a 11", "b 11", "a 12"] : nil))
   }
 
-  @Test func `past changes are not prepended once the window has advanced`() {
+  @Test func `older changes are not prepended once the buffer has evicted a change`() {
     var window = RecentChangeBuffer(countMax: 1, bytesMax: 1 << 20)
     window.restart(at: 12)
     for revision in 13...14 as ClosedRange<Int64> {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `A request's info` {
+@Suite struct `Parsing a request into RequestInfo` {
   @Test func `a path below a namespace sets the request's namespace`() throws {
     let info = try #require(
       RequestInfo(method: "GET", target: "/apis/apps/v1/namespaces/w/deployments/web/scale"))
@@ -32,7 +32,9 @@ import Testing
     ("x=yes", true), ("x=False", false), ("x=false", false), ("x=FALSE", false), ("x=0", false),
     ("y=1", nil), ("", nil),
   ])
-  func `a boolean parameter is false only as false or 0`(query: String, value: Bool?) throws {
+  func `a boolean query parameter is true unless its value is false or 0`(
+    query: String, value: Bool?
+  ) throws {
     let target = try #require(APIRequestTarget("/api/v1/pods?\(query)"))
     #expect(target.booleanParameter("x") == value)
   }

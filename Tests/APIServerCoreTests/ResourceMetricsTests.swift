@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `metrics come from the relevant ready nodes, each only for its own pods`() {
+  @Test func `metrics come only from ready nodes, and a node can report only its own pods`() {
     #expect(names("/nodes") == ["n1"])
     #expect(names("/pods") == ["p1"])
     #expect(harness.queriedAgents == ["n1", "n2"])

@@ -59,7 +59,7 @@ import Testing
     return harness
   }
 
-  @Test func `components are healthy while they are election candidates`() {
+  @Test func `a ComponentStatus is healthy while an instance takes part in leader election`() {
     let harness = components()
     let list = harness.send("GET", "/api/v1/componentstatuses")
     #expect(list.json["kind"] == "ComponentStatusList" && list.json["metadata"] == [:])
@@ -176,7 +176,7 @@ import Testing
   }
 
   @Test(arguments: ["bindings", "pods/p/binding", "pods/p/eviction"])
-  func `an action that requests a table is rejected before it is performed`(path: String) {
+  func `a subresource POST that requests a Table gets a 406`(path: String) {
     let harness = APIHarness(namespace: "w", maps: 0)
     let rejected = harness.send(
       "POST", "/api/v1/namespaces/w/\(path)",

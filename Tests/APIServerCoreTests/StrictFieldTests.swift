@@ -9,7 +9,7 @@ import Testing
 /// The bodies and responses are from Kubernetes' own test
 /// (test/integration/apiserver/field_validation_test.go). They show which errors strict decoding
 /// reports, and in which order.
-@Suite struct `Strict fields` {
+@Suite struct `Strict field validation` {
   private static let path = "/apis/apps/v1/namespaces/v/deployments"
 
   private static let json = """

@@ -7,7 +7,7 @@ import Testing
 @testable import APIServerCore
 
 /// Clients with types generated from OpenAPI reject an object that lacks a required field.
-@Suite struct `Typed clients` {
+@Suite struct `Required fields for clients generated from OpenAPI` {
   private static let inputs: [RecordedInput] = {
     do {
       return try RecordedInput.read("defaults-inputs.json")

@@ -6,7 +6,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Objects of several versions` {
+@Suite struct `Kinds that are served in several API versions` {
   private func harness() -> APIHarness {
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]]).expect(201)

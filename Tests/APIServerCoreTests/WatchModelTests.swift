@@ -134,7 +134,7 @@ private struct Writer {
   }
 }
 
-@Suite struct `Watches against a model` {
+@Suite struct `Watches compared with a reference model` {
   @Test(arguments: 0..<12 as Range<UInt64>)
   func `each client sees every change once and in order despite server failures`(seed: UInt64) {
     var random = PRNG(seed: seed)
@@ -177,7 +177,7 @@ private struct Writer {
     }
   }
 
-  @Test func `a thousand watchers cost only their own events and resume after a kill`() {
+  @Test func `a thousand watchers get only their own events and resume after a server is killed`() {
     #if DEBUG
       let (namespaces, names, writes): (UInt64, UInt64, Int) = (100, 10, 60)
     #else

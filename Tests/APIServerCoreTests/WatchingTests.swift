@@ -281,7 +281,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.ended.contains(short) && harness.server.aborted.isEmpty)
   }
 
-  @Test func `a watch that falls out of the window gets a 410`() {
+  @Test func `a watch that lags behind the oldest cached change gets a 410`() {
     let harness = APIHarness()
     let server = harness.startServer { $0.cacheLimits.changesMax = 10 }
     harness.put(map: 0)
@@ -311,7 +311,7 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
     #expect(summaries(successor.frames(of: next)) == ["ADDED m4 \(second)", "DELETED m0 \(third)"])
   }
 
-  @Test func `a watch that arrives before the initial list also resumes from past changes`() {
+  @Test func `a watch that arrives before the cache is populated still gets the earlier changes`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")
@@ -326,7 +326,8 @@ private func summaries(_ frames: [JSONValue]) -> [String] {
 
   /// A server with many objects is available quickly. Only watches from an earlier revision must
   /// wait.
-  @Test func `a watch waits for past changes while the server serves other requests`() {
+  @Test func `a new server serves other requests while a resumed watch waits for earlier changes`()
+  {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")

@@ -38,7 +38,7 @@ import Testing
       nodes.map { NodeAgentRequest(node: $0, address: "", port: 1, method: "GET", target: "") })
   }
 
-  @Test func `each agent is queried once for all waiting requests, and the collector goes idle`() {
+  @Test func `concurrent requests share one query per agent, and idle connections are closed`() {
     step(at: 0, request(1, ["a", "b"]), request(2, ["a"]), request(3, []))
     #expect(fetches == ["a", "b"] && responses == [RequestID(3): []])
     step(at: 0, .fetched(node: "a", Self.measured), request(4, ["a"]))
@@ -51,7 +51,7 @@ import Testing
     #expect(wakeAt == nil && disconnected == ["a", "b"])
   }
 
-  @Test func `an unresponsive agent is awaited only once and used again when it responds`() {
+  @Test func `requests do not wait for an agent that has timed out until it responds again`() {
     step(at: 0, request(1, ["a"]))
     step(at: 2, request(4, ["a"]))
     #expect(fetches.isEmpty && responses == [RequestID(1): [], RequestID(4): []])
@@ -62,7 +62,7 @@ import Testing
     #expect(responses == [RequestID(3): ["a"]])
   }
 
-  @Test func `a slow agent's previous result is used`() {
+  @Test func `an agent's previous result is used if its current response is late`() {
     step(at: 0, request(1, ["a"]))
     step(at: 2, .tick)
     step(at: 4, .fetched(node: "a", Self.measured))

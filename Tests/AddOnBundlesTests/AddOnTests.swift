@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test mutating func `an add-on lists an obsolete object until it is pruned`() throws {
+  @Test mutating func `an add-on tracks an obsolete object until the object is pruned`() throws {
     let old = APIObjectReference("v1", "ConfigMap", namespace: "a", name: "web")
     let moved = APIObjectReference(
       "apiextensions.k8s.io/v1beta1", definition.kind, name: definition.name)

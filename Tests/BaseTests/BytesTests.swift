@@ -2,7 +2,7 @@ import Base
 import Testing
 
 @Suite struct `Slices of bytes` {
-  @Test func `a prefix sorts before its extensions and bytes are unsigned`() {
+  @Test func `bytes compare as unsigned, and a prefix sorts before a longer sequence`() {
     #expect(Bytes("a") < Bytes("a\0"))
     #expect(Bytes([0x7F]) < Bytes([0x80]))
     #expect(!(Bytes("b") < Bytes("ab")))
@@ -35,7 +35,7 @@ import Testing
   }
 }
 
-@Suite struct `Plain text` {
+@Suite struct `Scanning for ASCII that needs no JSON escaping` {
   /// Tests every byte at every offset, for lengths around the word size.
   @Test func `the plain ASCII prefix ends at a non-ASCII byte or one that JSON escapes`() {
     for length in 0..<20 {

@@ -18,7 +18,7 @@ import Testing
     #expect(copy == Holder(required: [1, 3]) && copy != original)
   }
 
-  @Test func `a change does not copy the collections in the value`() {
+  @Test func `mutating an indirect property does not copy its value`() {
     final class Buffer {}
     struct Owner {
       @Indirect var required = Buffer()

@@ -78,7 +78,8 @@ import Testing
   }
 
   /// Kubernetes was recorded to abort this rule for a list of 400, at its budget of one million.
-  @Test func `evaluation stops when the budget is exceeded, even inside a logical or`() throws {
+  @Test func `evaluation stops when the cost budget is exceeded, even inside a logical OR`() throws
+  {
     let rule = try CEL.CELExpression(
       "self.all(x, self.all(y, x + y > 0)) || true", variables: ["self": .list(.int)])
     func list(_ count: Int) -> [String: Value] {

@@ -1,7 +1,7 @@
 import CLICore
 import Testing
 
-@Suite struct `The cluster of an object command` {
+@Suite struct `Choosing between the API server and direct store access` {
   private static let selections: [ClusterTarget.SelectionInputs] = (0..<32).map { bits in
     var selection = ClusterTarget.SelectionInputs()
     selection.hasKubeconfigFlag = bits & 1 != 0
@@ -12,7 +12,7 @@ import Testing
     return selection
   }
 
-  @Test func `a kubeconfig flag always selects the API`() {
+  @Test func `the --kubeconfig flag always selects the API server`() {
     for selection in Self.selections where selection.hasKubeconfigFlag {
       #expect(ClusterTarget(selection) { true } == .api)
     }
@@ -32,7 +32,8 @@ import Testing
     #expect(ClusterTarget(file) { false } == .api)
   }
 
-  @Test func `an empty KEELSON_DIR does not lead to the default kubeconfig`() {
+  @Test
+  func `the default kubeconfig is not used if KEELSON_DIR is set, even without a store there`() {
     var selection = ClusterTarget.SelectionInputs()
     (selection.hasDirectoryVariable, selection.hasDefaultKubeconfig) = (true, true)
     #expect(ClusterTarget(selection) { false } == .store)

@@ -7,7 +7,7 @@ import Testing
 @Suite struct `The command tree` {
   let commands = Keelson.commands.allCommands
 
-  @Test func `no name or alias is hidden by that of another command`() {
+  @Test func `no two sibling commands share a name or an alias`() {
     #expect(commands.count > 100)
     let names = commands.flatMap { path, command in
       ([command.name] + command.aliases).map { path.dropLast() + [$0] }

@@ -57,7 +57,7 @@ import Testing
     #expect(candidates("get -A pods ") == nil)
   }
 
-  @Test func `incomplete arguments keep the last value of each flag`() throws {
+  @Test func `parsing a partial command line keeps the last value of each flag`() throws {
     let arguments = PartialArguments(
       words("-n a pods --unknown=1 --namespace=b=c -A web -o")[...],
       try #require(Command.history.flags))

@@ -55,7 +55,7 @@ import Testing
     ("--revision 1 --since 1h", "cannot be combined"),
     ("--id 1 --user alice", "cannot be combined"),
   ])
-  func `flags that do not select one set of changes are a usage error`(line: String, advice: String)
+  func `missing or conflicting selection flags are a usage error`(line: String, advice: String)
     async throws
   {
     let result = try await CommandResult("undo --kubeconfig /dev/null \(line)")

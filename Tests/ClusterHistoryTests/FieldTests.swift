@@ -55,7 +55,8 @@ import Testing
     #expect((digests[0] != digests[1]) == counts)
   }
 
-  @Test func `a revert restores a removed element at its position, and keeps a later one`() {
+  @Test
+  func `a revert restores a removed list element in place, and keeps one that was added later`() {
     var reversal = FieldChangeReverter()
     let result = reversal.revert(
       environment(["A": 1, "C": 3, "D": 4]), from: environment(["A": 1, "C": 3]),
@@ -64,7 +65,8 @@ import Testing
     #expect(reversal.overwritten.isEmpty)
   }
 
-  @Test func `reverting an added element that changed later is a conflict, and removes it`() {
+  @Test
+  func `reverting an addition removes the element, and reports a conflict if it changed since`() {
     var reversal = FieldChangeReverter()
     let result = reversal.revert(
       environment(["A": 1, "B": 9]), from: environment(["A": 1, "B": 2]), to: environment(["A": 1]))
@@ -80,7 +82,7 @@ import Testing
     }
   }
 
-  @Test func `a reversal without a conflict keeps every later value`() {
+  @Test func `a revert without a conflict keeps all later changes`() {
     var (generator, checked) = (PRNG(seed: 2), 0)
     for _ in 0..<2000 {
       let before = random(&generator)
@@ -97,7 +99,7 @@ import Testing
     #expect(checked > 200)
   }
 
-  @Test func `a reversal without later changes returns the earlier object`() {
+  @Test func `a revert without later changes returns the earlier object`() {
     var generator = PRNG(seed: 3)
     for _ in 0..<1000 {
       let (before, after) = (random(&generator), random(&generator))
@@ -107,7 +109,7 @@ import Testing
     }
   }
 
-  @Test func `each field is reverted on its own, and only a third value is a conflict`() {
+  @Test func `a field conflicts only if it now differs from both its old and its new value`() {
     var generator = PRNG(seed: 4)
     let (names, values): ([String], [JSONValue?]) = (["a", "b", "c"], [nil, 1, 2, [3]])
     for _ in 0..<2000 {
@@ -152,7 +154,7 @@ import Testing
     #expect(changes.map(\.path) == ["env"])
   }
 
-  @Test func `the status and the metadata of the server are not declared changes`() {
+  @Test func `the status and server-managed metadata are ignored when changes are listed`() {
     func version(_ number: JSONValue) -> JSONObject {
       let metadata: JSONValue = [
         "uid": number, "resourceVersion": number, "generation": number, "managedFields": [number],

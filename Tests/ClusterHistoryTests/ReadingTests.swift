@@ -37,7 +37,7 @@ import Testing
     #expect(errorCode(at: "\(revisions[0] - 1)") == 404 && errorCode(at: "\(deletion)") == 404)
   }
 
-  @Test func `a state in a gap is reported as unknown, and the states at its ends are known`()
+  @Test func `reading a revision inside a history gap returns 410, but both ends are readable`()
     throws
   {
     let (start, recorded) = (set("1"), history.log)

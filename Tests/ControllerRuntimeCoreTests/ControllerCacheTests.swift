@@ -15,7 +15,7 @@ import Testing
     ])
   }
 
-  @Test mutating func `a lagging watch does not undo a write`() {
+  @Test mutating func `a late watch event does not overwrite the cached result of a newer write`() {
     cache.recordWrite(result: pod(at: "10"))
     cache.apply(.changed(pod(at: "8")), to: pods)
     cache.apply(.removed(pod(at: "9")), to: pods)

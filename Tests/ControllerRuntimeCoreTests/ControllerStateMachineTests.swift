@@ -29,7 +29,7 @@ private struct Reaper: Controller {
   }
 }
 
-@Suite struct `The controller host` {
+@Suite struct `The controller state machine` {
   private var host = ControllerStateMachine(Reaper(), seed: 1)
   private var now = Instant(nanoseconds: 0)
 
@@ -58,7 +58,8 @@ private struct Reaper: Controller {
     #expect(host.nextReconcileTime(now: now) == nil)
   }
 
-  @Test mutating func `reconciles a key again if its writes were skipped during earlier writes`() {
+  @Test
+  mutating func `reconciles a key again if it changed while its earlier writes were in flight`() {
     host.handle(.listed([pod("x")]), of: Reaper.pods)
     #expect(run() == ["x"])
     host.handle(.changed(pod("x")), of: Reaper.pods)

@@ -200,7 +200,10 @@ import Testing
     #expect(rejections > 120)
   }
 
-  @Test func `credentials load while a renewal has replaced only one of its two files`() throws {
+  @Test
+  func `credentials still load when a renewal has replaced the key but not yet the certificate`()
+    throws
+  {
     let (old, new) = (try credentials("client"), try credentials("client.next"))
     let mixed = TLSCredentials(
       certificateFile: old.certificateFile, privateKeyFile: new.privateKeyFile)

@@ -77,7 +77,7 @@ import Testing
 }
 
 /// Captured bytes: requests from etcdctl 3.4 and responses from etcd 3.4.
-@Suite struct `Captured messages` {
+@Suite struct `Messages captured from etcd` {
   @Test func `etcd's response to a get is decoded into the correct fields`() throws {
     // `etcdctl get a -w protobuf` against etcd 3.4.23.
     let encodedResponse = try #require(

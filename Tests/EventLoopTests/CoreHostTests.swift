@@ -29,7 +29,7 @@ private struct Echo: Core {
   }
 }
 
-@Suite struct `A core on an event loop` {
+@Suite struct `A state machine on an event loop` {
   @Test func `a state machine runs once per loop iteration, and at its requested time`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)

@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `a peer that acknowledges but reads nothing is timed out after a minute`() {
+  @Test func `a peer that stays connected but stops reading is timed out after a minute`() {
     var watch = PeerProgressMonitor(at: Self.start)
     let stuck = Self.progress(70_000, waiting: 500_000)
     let end = (1...200).first { !watch.isPeerReading(stuck, at: Self.start + .seconds($0)) }

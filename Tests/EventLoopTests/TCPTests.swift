@@ -70,7 +70,7 @@ import Testing
 
   /// As in Go's servers, `http://0.0.0.0:2379` and `http://[::]:2379` are equivalent.
   @Test(arguments: [SocketHost.anyV4, .anyV6])
-  func `a wildcard address accepts clients of both families`(_ host: SocketHost) throws {
+  func `a wildcard address accepts both IPv4 and IPv6 clients`(_ host: SocketHost) throws {
     var peers: [SocketAddress] = []
     let listener = try TCPListener(on: SocketAddress(host, port: 0), loop: loop) { _, peer in
       peers.append(peer)

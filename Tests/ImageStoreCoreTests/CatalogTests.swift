@@ -36,7 +36,7 @@ import Testing
     #expect(catalog.images.isEmpty)
   }
 
-  @Test func `a private image requires a matching secret until it is pulled without one`() {
+  @Test func `a private image requires a matching pull secret until it is pulled without one`() {
     var catalog = catalog(image(1, "x", secret: "a"), image(1, "x", secret: "b"))
     let pods = [["a"], ["c", "b"], ["c"], []]
     #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, false, false])
@@ -45,7 +45,8 @@ import Testing
     #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, true, true])
   }
 
-  @Test func `the longest-idle image is evicted first, but no used, recent or imported one`() {
+  @Test func `the longest-idle image is evicted first, and in-use, recent or imported ones never`()
+  {
     var catalog = catalog(
       image(1, "held"), image(2, "fresh"), image(3, "old"), image(4, "older"), image(5, "built"),
       image(6, "built"))

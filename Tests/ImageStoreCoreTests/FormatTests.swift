@@ -13,7 +13,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
   if case .failure(let error) = Result(catching: body) { "\(error)" } else { "" }
 }
 
-@Suite struct `Names and manifests` {
+@Suite struct `Image names and manifests` {
   @Test func `short names are expanded as in Docker`() throws {
     let cases = [
       "nginx": "docker.io/library/nginx:latest", "a/b:1.2_X-y": "docker.io/a/b:1.2_X-y",

@@ -16,7 +16,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     secrets: PullSecrets([Bytes(secretFile(keys))]))
 }
 
-@Suite struct `The plan of a pull` {
+@Suite struct `Endpoint and credential selection for an image pull` {
   /// Returns the routes that are tried if all fail with the same error.
   private func routes(_ plan: PullPlan, failing error: ImageError) -> [String] {
     var (plan, tried) = (plan, [String]())
@@ -67,7 +67,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   }
 
   // docs.k3s.io, "Private Registry Configuration".
-  @Test func `rewrite applies only to listed endpoints`() throws {
+  @Test func `rewrite rules apply to mirrors but not to the default endpoint`() throws {
     let rules = "{'^x/(.*)': 'no/$1', '^rancher/(.*)': 'mirror/rancher-images/$1', 'r': 'no'}"
     var pull = try plan("rancher/a", "mirrors: {docker.io: {endpoint: [m.io], rewrite: \(rules)}}")
     #expect(pull.route.path == "mirror/rancher-images/a")
@@ -112,7 +112,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   }
 }
 
-@Suite struct `One fetch` {
+@Suite struct `A single download from a registry` {
   typealias RegistryResponse = (status: UInt16, fields: HeaderFields, body: Bytes)
 
   let challenge: RegistryResponse = (

@@ -47,7 +47,8 @@ private func page(
     return wait
   }
 
-  @Test mutating func `the informer lists in pages at one revision and watches from the next`() {
+  @Test
+  mutating func `the informer lists in pages at one revision and watches from the next revision`() {
     guard case .list(let first) = informer.startListing() else {
       return #expect(Bool(false), "a list")
     }
@@ -69,7 +70,7 @@ private func page(
     #expect(informer.watch == StoreWatchID(7))
   }
 
-  @Test mutating func `the informer retains only the last page if it does not accumulate pages`() {
+  @Test mutating func `the informer retains only the last page if accumulatesPages is false`() {
     informer.accumulatesPages = false
     _ = informer.startListing()
     _ = handle(page([value(1, mod: 3)], at: 40, more: true))
@@ -149,7 +150,8 @@ private func page(
     #expect(waits.allSatisfy { $0 <= .seconds(5) } && waits.last == .seconds(5))
   }
 
-  @Test mutating func `the informer requests progress once, and only while a caller is waiting`() {
+  @Test
+  mutating func `the informer requests watch progress only while a caller waits for a revision`() {
     startWatching(from: 40)
     #expect(informer.dueAction(now: now) == nil)
     informer.requireRevision(42)

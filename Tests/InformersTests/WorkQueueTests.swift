@@ -55,7 +55,9 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
   }
 
-  @Test mutating func `a key waits until every informer has observed its writes`() {
+  @Test
+  mutating func `a key is not dequeued again until every informer has seen the writes made for it`()
+  {
     var queue = Queue(informers: 2)
     queue.add("a")
     _ = queue.dequeue()

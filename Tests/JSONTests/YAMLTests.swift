@@ -100,7 +100,9 @@ private func randomString(_ random: inout PRNG) -> String {
     }
   }
 
-  @Test func `input that PyYAML rejects is rejected, at the error's line or start`() throws {
+  @Test func `input that PyYAML rejects is rejected at one of the lines that PyYAML reports`()
+    throws
+  {
     let cases = try #require(try recorded()["refused"]?.array)
     #expect(cases.count > 25)
     for example in cases {

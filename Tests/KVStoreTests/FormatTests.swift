@@ -34,7 +34,7 @@ private let batch = CommandBatch(
     KVCommand(kind: .memberAlarm, origin: NodeID(1), request: 0, identity: nil, body: ""),
   ])
 
-@Suite struct `Formats` {
+@Suite struct `The store's on-disk formats` {
   private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")

@@ -3,7 +3,7 @@ import EtcdAPI
 import KVStore
 import Testing
 
-@Suite struct `A compaction that may leave holes` {
+@Suite struct `Compaction that leaves obsolete records in segments` {
   private let store = Store(segmentBytes: 4096)
   private let first: [SegmentID]
 

@@ -17,7 +17,7 @@ import Testing
     try store.apply(.importing, request)
   }
 
-  @Test func `an import preserves revisions and versions, and watches continue after the copy`()
+  @Test func `an import preserves revisions and versions, and later changes reach watches`()
     throws
   {
     store.watch(WatchCreateRequest(key: "other"), stream: 2)
@@ -58,7 +58,8 @@ import Testing
     #expect(try apply(ImportRequest()).changes == 0)
   }
 
-  @Test func `imported leases do not expire until the last request sets their TTLs`() throws {
+  @Test func `imported leases do not expire until the final import request sets their TTLs`() throws
+  {
     try apply(
       ImportRequest(events: [Self.put("a", at: 5, lease: 1), Self.put("b", at: 6, lease: 2)]))
     store.advanceTime(seconds: 1_000_000)

@@ -71,14 +71,16 @@ import Testing
     #expect(put("/app/k", as: old) == .invalidAuthToken)
   }
 
-  @Test func `a certificate grants no access unless its CN is trusted`() {
+  @Test func `a client certificate grants no access unless its CN is accepted as a user name`() {
     var root = ClientIdentity(commonName: "root", organizations: ["root"])
     #expect(put("k", as: root) == .userNameEmpty)
     root.user = .certificate
     #expect(put("k", as: root) == .ok)
   }
 
-  @Test func `user permissions neither reduce nor exceed certificate roles`() throws {
+  @Test func `etcd user permissions neither reduce nor extend a client's own certificate role`()
+    throws
+  {
     try grant("/nodes/n1/a", "/nodes/n2/z")
     _ = try store.apply(.certificateRoles, Self.document)
     let node = ClientIdentity(commonName: "n1", organizations: ["node"], user: .certificate)

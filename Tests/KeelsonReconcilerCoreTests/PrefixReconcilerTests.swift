@@ -29,7 +29,7 @@ import Testing
     #expect(simulation.markers == ["a"])
   }
 
-  @Test func `changes while a key is reconciled are coalesced, and results keep their revision`() {
+  @Test func `changes to a key while it is being reconciled are coalesced into one more run`() {
     simulation.hangingKeys = ["a"]
     for value in ["1", "2", "3", "4"] {
       simulation.setDesired("a", value)
@@ -98,7 +98,8 @@ import Testing
     #expect(simulation.actual["a"] == "Z")
   }
 
-  @Test func `a new leader's deletion gets the last value, output and a larger fencing token`()
+  @Test
+  func `a new leader passes the last value, output and a larger fencing token for a deletion`()
     throws
   {
     let first = try #require(simulation.lastRun)
@@ -139,7 +140,7 @@ import Testing
     #expect(simulation.actual["desired"] == "Z")
   }
 
-  @Test func `the reconciler deletes a key whose status an earlier release recorded`() {
+  @Test func `the reconciler deletes a stale output key that an earlier release wrote`() {
     simulation.kill(leader)
     simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
     simulation.store.set("/a/old", "OLD")

@@ -46,7 +46,10 @@ import Testing
     }
   }
 
-  @Test func `a lock is held by one task at a time, with increasing tokens`() async throws {
+  @Test
+  func `a lock is held by one task at a time, and each holder gets a different fencing token`()
+    async throws
+  {
     let tokens = Mutex<[Int64]>([])
     try await withThrowingTaskGroup { group in
       for _ in 0..<20 {

@@ -18,12 +18,12 @@ private final class ScratchDirectory {
   }
 }
 
-@Suite struct `A gated process` {
+@Suite struct `A child process that is paused before exec` {
   private func touching(_ path: String) -> ProcessSpecification {
     ProcessSpecification("/bin/sh", ["-c", "echo ran > '\(path)'"])
   }
 
-  @Test func `a gated process exists before it runs, and runs when the gate opens`() throws {
+  @Test func `a paused process has a PID before it runs, and runs when it is resumed`() throws {
     let scratch = try ScratchDirectory()
     let gated = try PausedChildProcess(touching(scratch.path + "/file"))
     let pid = gated.pid
@@ -35,7 +35,7 @@ private final class ScratchDirectory {
     #expect(try Files.read(scratch.path + "/file").text == "ran\n")
   }
 
-  @Test func `a gated process exits without running if the gate never opens`() throws {
+  @Test func `a paused process exits without running if it is never resumed`() throws {
     let scratch = try ScratchDirectory()
     var gated: PausedChildProcess? = try PausedChildProcess(touching(scratch.path + "/file"))
     let process = Process(pid: gated?.pid ?? 0)

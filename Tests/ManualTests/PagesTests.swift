@@ -3,7 +3,7 @@ import Testing
 @testable import Manual
 
 @Suite struct `The manual's files` {
-  @Test func `the chapters' tables list each page once`() {
+  @Test func `every page is listed once in its chapter's table`() {
     let files = embeddedFiles.filter { $0.key.hasSuffix(".md") }
     #expect(files.count > 50 && manualPages.count == files.count)
     for (path, source) in files {

@@ -62,7 +62,7 @@ import Testing
     #expect(initial?[2]?["state"]?["terminated"]?["exitCode"]?.int64 == 0)
   }
 
-  @Test func `a pod whose key is deleted is stopped, and its report is deleted`() throws {
+  @Test func `a pod whose key is deleted is stopped, and its reported status is deleted`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -136,7 +136,7 @@ import Testing
     #expect(harness.running("u1") == 0)
   }
 
-  @Test func `an invalid pod value is reported, and the running containers are stopped`() throws {
+  @Test func `an invalid pod spec is reported, and the running containers are stopped`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")
@@ -160,7 +160,7 @@ import Testing
 @Suite struct `The agent's session with the store` {
   /// Found by the control plane simulation (seed 927): the key was deleted in the meantime, so
   /// comparing only that key accepted the late report, which was then never removed.
-  @Test func `a delayed report that arrives after its pod was deleted is rejected`() throws {
+  @Test func `a delayed status write that arrives after its pod was deleted is rejected`() throws {
     var harness = NodeHarness()
     harness.start()
     harness.advance(.seconds(1))
@@ -196,7 +196,8 @@ import Testing
     #expect(harness.node.hasSession)
   }
 
-  @Test func `after its lease expires, the agent acquires a new heartbeat before it writes`() throws
+  @Test func `after its lease expires, the agent recreates the heartbeat key before it writes`()
+    throws
   {
     var harness = NodeHarness()
     harness.start()
@@ -296,7 +297,7 @@ import Testing
     #expect(try harness.phase("done") == "Failed")
   }
 
-  @Test func `the agent confirms a stop request and leaves the pods running`() {
+  @Test func `a stopped agent ends its session and leaves the pods running`() {
     var harness = NodeHarness()
     harness.start()
     harness.putPod("u1")

@@ -100,7 +100,8 @@ import Testing
     #expect(condition()?["status"] == "True" && delegated(Self.fish) != nil)
   }
 
-  @Test func `the server receives the authenticated identity and no client-supplied identity`()
+  @Test
+  func `an extension server gets the authenticated identity, not client-set identity headers`()
     throws
   {
     serve()
@@ -168,7 +169,8 @@ import Testing
     #expect(harness.send("GET", Self.fish).code == 404)
   }
 
-  @Test func `an unavailable extension API is stale and does not affect other groups`() {
+  @Test func `an unavailable extension API is Stale in discovery and does not affect other groups`()
+  {
     serve()
     isDown = true
     harness.advance(ExtensionAPIs.interval)

@@ -107,7 +107,7 @@ import Testing
     #expect(listed["data"] == ["k": "v"] && listed["metadata"]?["managedFields"] == nil)
   }
 
-  @Test func `the log includes a list response that was streamed in slices`() throws {
+  @Test func `the log includes a list response that was streamed in chunks`() throws {
     for number in 0..<200 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])

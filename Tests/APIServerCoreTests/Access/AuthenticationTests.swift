@@ -151,7 +151,7 @@ struct TokenScenario {
     #expect(tokens.user(tokens.token()) != nil)
   }
 
-  @Test func `a token issued by one server is accepted by a server that lags`() {
+  @Test func `a token issued by one server is accepted by another whose cache lags`() {
     let other = harness.startServer()
     other.holdsDeliveries = true
     harness.send("DELETE", "/api/v1/namespaces/w/serviceaccounts/robot")

@@ -139,7 +139,7 @@ import Testing
   }
 }
 
-@Suite struct `Updates of access rules` {
+@Suite struct `Updates of RBAC roles and bindings` {
   private static func object(
     _ kind: Kind, _ name: String, in namespace: String = "", _ rest: JSONValue
   ) -> StoredObject {

@@ -29,7 +29,7 @@ import Testing
     ]
   }
 
-  @Test func `a role with more permissions than its writer has is rejected`() {
+  @Test func `a user cannot create a role with permissions that they do not hold`() {
     scenario.clusterRole("writer", [writes])
     scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     let status = scenario.forbiddenStatus(
@@ -123,7 +123,7 @@ import Testing
     #expect(scenario.code(.alice, "DELETE", "\(bindings)/esc") == 200)
   }
 
-  @Test func `binding a role with more permissions than the writer has is rejected`() {
+  @Test func `a user cannot bind a role with permissions that they do not hold`() {
     scenario.clusterRole("writer", [writes])
     scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     scenario.clusterRole(
@@ -145,7 +145,7 @@ import Testing
     #expect(none.json["message"] == #"clusterroles.rbac.authorization.k8s.io "none" not found"#)
   }
 
-  @Test func `a user who holds a permission or may escalate or bind can grant it`() {
+  @Test func `a user can grant a permission if they hold it or have the escalate or bind verb`() {
     let secrets: JSONValue = [
       "apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"],
     ]

@@ -113,7 +113,7 @@ extension ClientCertificate {
         """)
   }
 
-  @Test func `a user needs both the node name and the nodes group to be a node`() {
+  @Test func `a node identity requires both the system:node: prefix and the system:nodes group`() {
     for (name, groups) in [("system:node:n1", []), ("n1", ["system:nodes"])] {
       let user = ClientCertificate(commonName: name, organizations: groups)
       #expect(scenario.code(user, "GET", "/api/v1/nodes/n1") == 403)
@@ -269,7 +269,7 @@ extension ClientCertificate {
       ])
   }
 
-  @Test func `the Lease is renewed without a write while the node's heartbeat exists`() throws {
+  @Test func `renewTime advances without a store write while the node is ready`() throws {
     #expect(renewTime() == nil)
     setReady("True", since: "2026-01-01T00:00:00Z")
     let revision = scenario.harness.store.revision

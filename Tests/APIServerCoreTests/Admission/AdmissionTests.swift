@@ -6,7 +6,9 @@ import Testing
 
 @Suite struct `Admission on every write path` {
   @Test(arguments: AdmissionCase.all)
-  func `a user, a controller and a command get the same result`(_ admission: AdmissionCase) throws {
+  func `admission gives the same result for a user, a controller and a CLI command`(
+    _ admission: AdmissionCase
+  ) throws {
     for writePath in AdmissionPath.allCases {
       var cluster = AdmissionCluster(admission.state)
       let before = cluster.stored(admission.object)

@@ -34,7 +34,7 @@ import Testing
     CRDCluster.object("Hk", "h", ["spec": spec])
   }
 
-  @Test func `webhooks see the CRD, a Scale and a status as in Kubernetes`() throws {
+  @Test func `webhooks receive CRD, scale and status requests as in Kubernetes`() throws {
     scenario.validating(Scenario.webhook(["rules": Scenario.rules("*", "hks/*")]))
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
@@ -127,7 +127,7 @@ import Testing
     #expect(scenario.calls.dropFirst().first?.request["object"]?["spec"] == ["new": "sent"])
   }
 
-  @Test func `reconcilers delegate admission of custom objects like any other kind`() throws {
+  @Test func `a controller can delegate admission of custom objects to the API server`() throws {
     define(CRDCluster.version("v1", ["subresources": ["status": [:]]]))
     scenario.create(Self.path, Self.object([:]))
     scenario.validating(Scenario.webhook(["rules": Scenario.rules("hks/*")]))

@@ -8,7 +8,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Delegated admission of steps` {
+@Suite struct `Admission that controllers delegate to the API server` {
   private typealias Scenario = WebhookScenario
   private let scenario: Scenario
   private static let manager = ClientCertificate(
@@ -91,7 +91,9 @@ import Testing
   }
 
   @Test
-  func `a delegated write to a changed object is outdated and is sent to no webhook`() throws {
+  func `a write based on an old object version is reported as outdated and calls no webhook`()
+    throws
+  {
     let old = try pod()
     scenario.send(
       "PATCH", Scenario.pods + "/p", ["metadata": ["labels": ["a": "b"]]], fields: Scenario.merge)
@@ -99,7 +101,9 @@ import Testing
   }
 
   @Test
-  func `only the control plane may delegate admission, the scheduler only for its kinds`() throws {
+  func `only the control plane may delegate admission, and the scheduler not for every kind`()
+    throws
+  {
     let codes = [.alice, Self.scheduler, Self.manager, .administrator].map {
       code(delegate(Self.map, as: $0))
     }

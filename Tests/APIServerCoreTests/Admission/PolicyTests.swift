@@ -78,7 +78,7 @@ import Testing
     #expect(codes == [422, 201] && scenario.createMap().code == 201)
   }
 
-  @Test func `a variable's error counts only if the variable is evaluated`() {
+  @Test func `an error in a variable fails the policy only if the variable is evaluated`() {
     require(
       "object.metadata.name == 'spared' || variables.bad == 1",
       ["variables": [["name": "bad", "expression": "object.data.nope"]]])

@@ -159,7 +159,8 @@ private func isWrite(_ call: StoreCall) -> Bool {
 /// All quotas that apply to one object change in one revision.
 @Suite struct `Watches of quotas` {
   /// A client that disconnected between the two events knows the revision, but has not seen both.
-  @Test func `a watch that resumes at a revision of several quotas receives all of them`() {
+  @Test func `a watch resumed at a revision that changed several quotas gets those changes again`()
+  {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),
@@ -182,7 +183,8 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(events(after: charged + 1, quotas) == [])
   }
 
-  @Test func `a watch that resumes at a revision of one quota does not receive it again`() {
+  @Test func `a watch resumed at a revision that changed one quota does not get that change again`()
+  {
     let cluster = AdmissionCluster([AdmissionObjects.quota(named: "a", ["pods": "2"])])
     #expect(cluster.harness.send("POST", pods, body: pod("x")).code == 201)
     let charged = cluster.harness.store.revision

@@ -178,7 +178,7 @@ import Testing
     }
   }
 
-  @Test func `a denial matches the recorded Status`() throws {
+  @Test func `a policy denial has the same Status as in Kubernetes`() throws {
     let response = Self.create(Self.failing(["message": "said so"]))(try Scenario())
     let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)
     #expect(response.code == 422 && page.contains("\n\(response.body.text)\n"))
@@ -207,7 +207,7 @@ import Testing
     #expect(scenario.annotations["p/who"] == "user admin" && scenario.annotations["p/none"] == nil)
   }
 
-  @Test func `22 long warnings are reduced to 16 of 256 characters each`() throws {
+  @Test func `22 long warnings are truncated to 16 warnings of 256 characters`() throws {
     let scenario = try Scenario()
     let validations = (10..<32).map { number -> JSONValue in
       ["expression": "false", "message": .string("\(number)" + String(repeating: "w", count: 300))]

@@ -137,7 +137,7 @@ import Testing
     }
   }
 
-  @Test func `a denial matches the recorded Status`() throws {
+  @Test func `a webhook denial has the same Status as in Kubernetes`() throws {
     let scenario = try Scenario()
     Self.responding(["allowed": false, "status": ["message": "not today"]])(scenario)
     let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)

@@ -73,7 +73,7 @@ import Testing
     return trimmed(try JSONValue(parsing: Bytes(String(lines[position + 1]))))
   }
 
-  @Test func `reviews match the recorded ones`() throws {
+  @Test func `reviews match those recorded from Kubernetes`() throws {
     scenario.createMap()
     let reviews = [
       "create, dryRun=All": review("POST", Scenario.maps + "?dryRun=All", Scenario.map("c2")),
@@ -154,7 +154,8 @@ import Testing
     )
   }
 
-  @Test func `bindings, evictions and token requests are reviewed as posted`() throws {
+  @Test func `the review of a binding, eviction or token request contains the posted kind`() throws
+  {
     scenario.create("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
     let named: JSONValue = ["metadata": ["name": "p"]]
     let posts: [(String, JSONValue, group: JSONValue, kind: JSONValue)] = [
@@ -172,7 +173,7 @@ import Testing
     #expect(scenario.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
   }
 
-  @Test func `a connection is reviewed as its options object`() throws {
+  @Test func `the review of an exec request contains PodExecOptions`() throws {
     let request = review("POST", Scenario.pods + "/p/exec?command=ls&stdout=true")
     try expectQuotes(of: "pods/exec", in: request)
     #expect(request["kind"] == ["group": "", "version": "v1", "kind": "PodExecOptions"])
@@ -184,7 +185,10 @@ import Testing
     try expectQuotes(of: "namespace", in: request)
   }
 
-  @Test func `a review uses the version in the rules and its patch is converted back`() throws {
+  @Test
+  func `a review uses the API version in the webhook's rules, and its patch is converted back`()
+    throws
+  {
     scenario.mutating(
       Scenario.webhook(
         ["rules": Scenario.rules("horizontalpodautoscalers", versions: ["v1"])], path: "/v1"),
@@ -221,7 +225,7 @@ import Testing
     )
   }
 
-  @Test func `events, leases and reviews are reviewed, but not reads or admission kinds`() {
+  @Test func `webhooks see events, leases and access reviews, but not reads or admission config`() {
     let event: JSONValue = ["metadata": ["name": "e"], "involvedObject": ["namespace": "default"]]
     _ = review("POST", "/api/v1/namespaces/default/events", event)
     _ = review(

@@ -43,7 +43,7 @@ import Testing
   }
 
   // The expected responses of the next three tests come from kube-apiserver 1.33.
-  @Test func `a webhook may patch the empty members that Go always writes`() {
+  @Test func `a webhook may patch the empty fields that Kubernetes always serializes`() {
     let pods: JSONValue = ["rules": Scenario.rules("pods")]
     scenario.mutating(Self.named("a", pods), Self.named("b", pods))
     scenario.respond = { path, _ in
@@ -155,7 +155,8 @@ import Testing
     _ = scenario.harness.store.execute(.txn(TxnRequest(success: [RequestOp(request: .put(put))])))
   }
 
-  @Test func `webhooks are not called again after a conflict that leaves the review unchanged`() {
+  @Test func `webhooks are not called again on a write retry if the AdmissionReview is unchanged`()
+  {
     scenario.mutating(Self.named("a"))
     scenario.validating(Self.named("b"))
     let namespace = scenario.send("GET", "/api/v1/namespaces/default").json
@@ -197,7 +198,8 @@ import Testing
     #expect(side?["imagePullPolicy"] == "Always" && side?["resources"]?["limits"]?["cpu"] == "1")
   }
 
-  @Test func `a patch cannot move an object, set its uid or go beyond a subresource`() {
+  @Test
+  func `a webhook patch cannot change the namespace, the uid or fields outside a subresource`() {
     scenario.create(Scenario.pods, Scenario.pod)
     scenario.mutating(Scenario.webhook(["rules": Scenario.rules("*/*")]))
     scenario.respond = { _, _ in Self.adding("/metadata/namespace", "kube-system") }

@@ -37,7 +37,7 @@ import Testing
       "Sub", versions: [Cluster.version("v1", ["subresources": ["status": [:], "scale": scale]])])
   }
 
-  @Test func `invalid requests are rejected as recorded`() throws {
+  @Test func `invalid requests get the errors recorded from Kubernetes`() throws {
     var rows = try RecordedResponses(section: 3, from: "update without resourceVersion")
     let big = objs + "/big"
     let created = cluster.create("Obj", "big").json
@@ -132,7 +132,7 @@ import Testing
       type: "apply-patch+yaml")
   }
 
-  @Test func `server-side apply merges sets and list maps as recorded`() throws {
+  @Test func `server-side apply merges sets and list maps as Kubernetes does`() throws {
     var rows = try RecordedResponses(section: 4)
     let first = apply(
       "m1", ["set": ["a", "b"], "map": [["k": "x", "v": "1"]], "ar": ["a"], "i": 1])
@@ -188,7 +188,7 @@ import Testing
     #expect(plain["status"] == ["x": 1] && plain["metadata"]?["generation"] == 2)
   }
 
-  @Test func `the scale subresource responds as recorded`() throws {
+  @Test func `the scale subresource gives the responses recorded from Kubernetes`() throws {
     var rows = try RecordedResponses(section: 5)
     let scale = subs + "/a/scale"
     cluster.create("Sub", "a", ["spec": [:]])
@@ -211,7 +211,7 @@ import Testing
     rows.finish()
   }
 
-  @Test func `table cells match the recorded ones`() throws {
+  @Test func `table cells match those recorded from Kubernetes`() throws {
     let fraction = try JSONValue(parsing: "1.5")
     let table: Bytes = "application/json;as=Table;g=meta.k8s.io;v=v1"
     // Each entry has the start of a row, and the columns that the row describes.

@@ -83,7 +83,7 @@ import Testing
     return Cluster.conditions(of: cluster.get(Self.autoscalers + "/h").json)
   }
 
-  @Test func `an autoscaler finds the object's pods and sets its size`() throws {
+  @Test func `an autoscaler finds the object's pods and sets its replica count`() throws {
     createPool()
     let conditions = try autoscale()
     #expect(conditions.first?.hasPrefix("AbleToScale True SucceededRescale") == true)
@@ -99,7 +99,7 @@ import Testing
       (WebhookScenario.merged(paths, ["labelSelectorPath": nil]), ["wanted": 3], "valid selector"),
       (paths, [:], #"the spec replicas field ".spec.size.wanted" does not exist"#),
     ] as [(JSONValue?, JSONValue, String)])
-  func `an autoscaler reports what the scale subresource lacks`(
+  func `an autoscaler reports FailedGetScale if the scale subresource is missing or incomplete`(
     scale: JSONValue?, size: JSONValue, text: String
   )
     throws
@@ -132,7 +132,9 @@ import Testing
     return harness.send("POST", "\(Self.pods)/\(name)/eviction", body: eviction).code
   }
 
-  @Test func `a disruption budget gets its expected pod count, also after a change`() throws {
+  @Test func `a disruption budget takes its expected pod count from the current replica count`()
+    throws
+  {
     createPool(size: ["wanted": 4])
     let reconciler = try createBudget()
     #expect(counts == [4, 3, 0] && evict("a") == 429)
@@ -160,7 +162,9 @@ import Testing
     #expect(Cluster.conditions(of: budget) == failure && evict("a") == 429)
   }
 
-  @Test func `a disruption budget allows no disruption while the object has no size`() throws {
+  @Test func `a disruption budget allows no disruption while the object has no replica count`()
+    throws
+  {
     createPool(size: [:])
     let reconciler = try createBudget()
     #expect(

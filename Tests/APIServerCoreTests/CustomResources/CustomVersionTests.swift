@@ -18,7 +18,9 @@ import Testing
       parsing: try #require(harness.store.keys(under: Bytes("/registry/\(path)")).first).value)
   }
 
-  @Test func `version ordering, deprecation and missing versions match the recording`() throws {
+  @Test func `version ordering, deprecation warnings and unserved versions match Kubernetes`()
+    throws
+  {
     let names = ["v1alpha1", "zed", "v2", "v2beta1", "abc", "v10"]
     let versions = [
       Cluster.version("v1"), Cluster.version("v0", storage: false, ["served": false]),
@@ -52,7 +54,7 @@ import Testing
     rows.finish()
   }
 
-  @Test func `applying a placeholder again does not replace the webhook's CA bundle`() {
+  @Test func `a placeholder caBundle cannot replace the valid one of a conversion webhook`() {
     func code(setting bundle: Bytes) -> JSONValue? {
       let client: JSONValue = [
         "url": "https://hook.test", "caBundle": .string(Base64.encode(bundle)),
@@ -68,7 +70,7 @@ import Testing
     #expect(["\n", authority, "\n", ""].map(code) == [nil, nil, 422, nil])
   }
 
-  @Test func `without a webhook, the storage version prunes fields and an update migrates`()
+  @Test func `without a webhook, objects are pruned to the storage version and migrated on update`()
     throws
   {
     let text: JSONValue = ["type": "string"]
@@ -142,7 +144,7 @@ import Testing
     return webhook
   }
 
-  @Test func `the webhook is called only if the versions differ`() throws {
+  @Test func `the conversion webhook is called only if the versions differ`() throws {
     let webhook = defineConverted("Cv")
     let (v1, v2) = (Cluster.path("Cv"), Cluster.path("Cv", "e.example/v2"))
     cluster.create("Cv", "a", ["spec": ["a": "1"]])
@@ -197,7 +199,7 @@ import Testing
     #expect(harness.frames(of: all).last?["type"] == "ERROR" && harness.server.ended.contains(all))
   }
 
-  @Test func `webhook failures are reported as recorded`() throws {
+  @Test func `conversion webhook failures get the errors recorded from Kubernetes`() throws {
     var rows = try RecordedResponses(section: 12)
     let failing = defineConverted("Cf")
     failing.corrupt = { $0.with(["result": ["status": "Failed", "message": "cannot convert"]]) }

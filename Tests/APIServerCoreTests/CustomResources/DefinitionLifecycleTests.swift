@@ -34,7 +34,7 @@ import Testing
     #expect(cluster.create("Life", "a").code == 201)
   }
 
-  @Test func `a new CRD is served by another server whose cache lags`() {
+  @Test func `a new CRD is served immediately by another server, even if its cache lags`() {
     let other = cluster.harness.startServer()
     other.holdsDeliveries = true
     cluster.define("Life")
@@ -61,7 +61,7 @@ import Testing
     #expect(other.responses[id]?.code == 422)
   }
 
-  @Test func `a CRD with a name conflict reserves no names against a later one`() {
+  @Test func `a CRD with a name conflict does not block a later CRD from using its other names`() {
     cluster.define("Thing")
     cluster.define("Thing", names: ["plural": "waiting", "singular": "w", "listKind": "Free"])
     let accepted = cluster.definition("waiting.e.example")["status"]?["acceptedNames"]
@@ -94,7 +94,7 @@ import Testing
       #"False UnapprovedAnnotation not approved: "unapproved, experimental-only""#
     ),
   ])
-  func `a CRD in a Kubernetes group has its approval condition first`(
+  func `a CRD in a k8s.io group lists the API approval condition first`(
     text: String, condition: String
   ) {
     cluster.define(

@@ -4,7 +4,7 @@ import Testing
 @testable import APIServerCore
 
 /// Gateway API kinds use such a default to show that no controller has seen an object yet.
-@Suite struct `The default of a custom status` {
+@Suite struct `Default values for the status of a custom object` {
   @Test func `the default status is returned by create, get and list`() {
     let cluster = CRDCluster()
     let status: JSONValue = [

@@ -95,7 +95,7 @@ import Testing
     #expect(metric("current_executing_requests", "global-default", of: server) == 0)
   }
 
-  @Test func `a level borrows the seats that others lend, and they keep their own seats`() {
+  @Test func `a priority level borrows idle seats, and the lending levels can still use theirs`() {
     let server = heldServer(seats: 245)
     for _ in 0..<200 { _ = server.begin("GET", Self.maps, user: .alice) }
     // The level owns 20 seats, and borrows 10 from node-high, 10 from system, and 20 and 90 from
@@ -125,7 +125,7 @@ import Testing
     #expect(metric("current_inqueue_requests", "catch-all", of: server) == 0)
   }
 
-  @Test func `watches and clients that do not read hold no seats`() {
+  @Test func `watches and responses to stalled clients occupy no seats`() {
     for number in 0..<300 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
@@ -180,7 +180,8 @@ import Testing
     #expect(calls == 30)
   }
 
-  @Test func `protobuf lists are sent in slices, and a flow with many does not delay another`() {
+  @Test func `protobuf lists are sent in chunks, and one user's many lists do not delay another's`()
+  {
     let data: JSONValue = ["k": .string(String(repeating: "v", count: 1000))]
     for number in 0..<600 {
       scenario.create(
@@ -207,7 +208,9 @@ import Testing
   }
 
   @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])
-  func `initial events and OpenAPI documents go to one client per iteration`(path: String) {
+  func `initial watch events and OpenAPI documents go to one client per event loop iteration`(
+    path: String
+  ) {
     for number in 0..<100 {
       scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
@@ -230,7 +233,7 @@ import Testing
   }
 
   @Test(arguments: [ClientCertificate.alice, .administrator])
-  func `among 500 lists, probes and leader election are served first and nodes next`(
+  func `with 500 lists pending, probes and leader election are served first, then nodes`(
     lister: ClientCertificate
   ) {
     for number in 0..<300 {

@@ -45,7 +45,8 @@ import Testing
     #expect(index.candidates(of: try scope("app!=a1")) == nil)
   }
 
-  @Test func `a list over many objects builds the index and its pages stay the same`() throws {
+  @Test func `a list over many objects builds the index, and returns the same page with it`() throws
+  {
     let scenario = RBACScenario()
     let maps = "/api/v1/namespaces/w/configmaps"
     for number in 1000..<1600 {

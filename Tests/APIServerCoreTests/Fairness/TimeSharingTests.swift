@@ -2,7 +2,7 @@ import Testing
 
 @testable import APIServerCore
 
-@Suite struct `Time sharing` {
+@Suite struct `Fair scheduling of work between priority levels` {
   /// Runs iterations in which each request has unlimited work. Returns the request that got each
   /// slice.
   private func runIterations(
@@ -25,7 +25,8 @@ import Testing
     return sharing
   }
 
-  @Test func `levels get slices in proportion to their shares, regardless of request count`() {
+  @Test
+  func `priority levels get turns in proportion to their shares, regardless of request count`() {
     let many = FairWorkScheduler.FlowIdentity(level: "many", weight: 10, flow: 0)
     let claims = [.init(level: "one", weight: 30, flow: 0)] + Array(repeating: many, count: 99)
     var sharing = sharing(claims)

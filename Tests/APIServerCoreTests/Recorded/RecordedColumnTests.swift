@@ -8,7 +8,7 @@ import Testing
 
 /// Compares every table in `columns.json` with the complete server's response: its columns, and the
 /// row of each recorded object.
-@Suite struct `Recorded table responses` {
+@Suite struct `Table responses compared with those recorded from Kubernetes` {
   /// Tables that no test asserts, and why.
   private static let skipped = [
     "e.example/v1 foos": "custom objects", "e.example/v2 foos": "custom objects",

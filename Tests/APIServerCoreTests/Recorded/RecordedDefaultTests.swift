@@ -9,7 +9,7 @@ import Testing
 /// Replays every row of `defaults.md` against the complete server, and checks the added, rewritten
 /// and dropped fields. All other fields must be preserved, and no field may be added that no row of
 /// the kind lists.
-@Suite struct `Recorded defaults` {
+@Suite struct `Defaults compared with those recorded from Kubernetes` {
   fileprivate struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
     let input: RecordedInput

@@ -3,7 +3,7 @@ import Testing
 
 /// Replays the tables of sections 1 to 12 of `Fixtures/registry/extensions.md`, and counts their
 /// rows. A row counts as asserted only if a replay has compared it in this run.
-@Suite struct `The recording of extensions` {
+@Suite struct `Coverage of the Kubernetes responses recorded in extensions.md` {
   /// The rows that are not asserted as written, by section and first cell.
   private static let listed: [(section: Int, ideas: [String], reason: String)] = [
     (
@@ -40,19 +40,26 @@ import Testing
     { try RecordedLifecycle().replayCreation() }, { try RecordedLifecycle().replayDeletion() },
     { try RecordedLifecycle.replayConflicts() }, { try `A definition is judged`().replayRows() },
     { try RecordedObjects().replayValues() }, { try RecordedObjects().replayRules() },
-    { try `Custom objects`().`invalid requests are rejected as recorded`() },
-    { try `Custom objects`().`server-side apply merges sets and list maps as recorded`() },
-    { try `Custom objects`().`the scale subresource responds as recorded`() },
-    { try `Custom objects`().`table cells match the recorded ones`() },
+    { try `Custom objects`().`invalid requests get the errors recorded from Kubernetes`() },
+    { try `Custom objects`().`server-side apply merges sets and list maps as Kubernetes does`() },
+    {
+      try `Custom objects`().`the scale subresource gives the responses recorded from Kubernetes`()
+    },
+    { try `Custom objects`().`table cells match those recorded from Kubernetes`() },
     {
       try `Versions of a custom kind`()
-        .`version ordering, deprecation and missing versions match the recording`()
+        .`version ordering, deprecation warnings and unserved versions match Kubernetes`()
     },
-    { try `Versions of a custom kind`().`webhook failures are reported as recorded`() },
-    { try `OpenAPI of a custom kind`().`the document has the recorded operations`() },
+    {
+      try `Versions of a custom kind`()
+        .`conversion webhook failures get the errors recorded from Kubernetes`()
+    },
+    {
+      try `OpenAPI of a custom kind`().`the document has the operations recorded from Kubernetes`()
+    },
     { try RecordedExpressions().replayRows() }, { try `Recorded policies`().replayRows() },
     { try `Recorded answers of webhooks`().replayRows() },
-    { try Reviews().`reviews match the recorded ones`() },
+    { try Reviews().`reviews match those recorded from Kubernetes`() },
     {
       try Reviews().`a review has Kubernetes' headers and shows the object as it is then stored`()
     },
@@ -62,10 +69,15 @@ import Testing
       try Reviews().`deleting a collection sends one review per object, without a name`(query: "")
     },
     { try Reviews().`a status review shows the stored spec`() },
-    { try Reviews().`bindings, evictions and token requests are reviewed as posted`() },
-    { try Reviews().`a connection is reviewed as its options object`() },
+    {
+      try Reviews().`the review of a binding, eviction or token request contains the posted kind`()
+    },
+    { try Reviews().`the review of an exec request contains PodExecOptions`() },
     { try Reviews().`a Namespace's review has its own name as the namespace`() },
-    { try Reviews().`a review uses the version in the rules and its patch is converted back`() },
+    {
+      try Reviews()
+        .`a review uses the API version in the webhook's rules, and its patch is converted back`()
+    },
   ]
 
   private struct Row {
@@ -92,7 +104,9 @@ import Testing
   }
 
   @Test
-  func `every recorded Kubernetes response is checked, except a listed 2 % at most`() async throws {
+  func `every recorded response is checked or listed as skipped, and at most 2% are skipped`()
+    async throws
+  {
     let noted = Guarded<Set<RowLocation>>([])
     try await RowLocation.$compared.withValue(noted) {
       try await withThrowingTaskGroup(of: Void.self) { group in

@@ -32,7 +32,7 @@ private let skippedCauses: [String: String] = [
 
 /// Replays every row of `validation.md` against the complete server, and checks the status, reason,
 /// message, details, causes and warnings.
-@Suite struct `Recorded validation responses` {
+@Suite struct `Validation responses compared with those recorded from Kubernetes` {
   private struct Case: Sendable, CustomTestStringConvertible {
     let row: RecordedTable.Row
     let input: RecordedInput

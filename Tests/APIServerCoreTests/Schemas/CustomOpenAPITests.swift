@@ -38,7 +38,7 @@ import Testing
     (value?.object?.members ?? []).map(\.name).sorted()
   }
 
-  @Test func `the document has the recorded operations`() throws {
+  @Test func `the document has the operations recorded from Kubernetes`() throws {
     let document = harness.send("GET", try #require(address)).json
     #expect(document["openapi"] == "3.0.0")
     #expect(document["info"] == ["title": "Kubernetes CRD Swagger", "version": "v0.1.0"])
@@ -73,7 +73,7 @@ import Testing
     #expect(names(post["responses"]) == ["200", "201", "202", "401"])
   }
 
-  @Test func `the document has the recorded schemas`() throws {
+  @Test func `the document has the schemas recorded from Kubernetes`() throws {
     let schemas = harness.send("GET", try #require(address)).json["components"]?["schemas"]
     let meta = "io.k8s.apimachinery.pkg.apis.meta.v1."
     let shared = [

@@ -48,7 +48,9 @@ import Testing
     #expect(causes.last?.field == "spec.validation.openAPIV3Schema")
   }
 
-  @Test func `an update may keep a stored expression that a new CRD could not have`() throws {
+  @Test func `a CRD update may keep an invalid CEL rule that is already stored, but not add one`()
+    throws
+  {
     func errors(_ rules: [String], replacing stored: [String]) -> [String] {
       func schema(_ rules: [String]) -> JSONObject {
         let written = JSONValue.array(rules.map { ["rule": .string($0)] })
@@ -65,7 +67,7 @@ import Testing
         == ["s.x-kubernetes-validations[1].rule"])
   }
 
-  @Test func `an update that removes a field that a stored rule reads is rejected`() {
+  @Test func `a CRD update cannot remove a field that an existing CEL rule reads`() {
     let harness = APIHarness()
     func definition(_ field: JSONValue) -> JSONValue {
       DefinitionInput([

@@ -81,7 +81,10 @@ private func time(minutes: Int64) -> WallTime {
     #expect(try decide(at: 1, revision: 7) == .backUp)
   }
 
-  @Test mutating func `the schedule records that it is disabled, and when it was enabled`() throws {
+  @Test
+  mutating func `the backup status records that backups are disabled, and when they were enabled`()
+    throws
+  {
     settings.isEnabled = false
     #expect(try decide(at: 0) == .wait)
     #expect(schedule.record.interval == nil)

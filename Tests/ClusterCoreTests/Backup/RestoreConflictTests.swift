@@ -6,7 +6,7 @@ private func time(_ seconds: Int64) -> WallTime {
   WallTime(milliseconds: 1_800_000_000_000 + seconds * 1000)
 }
 
-@Suite struct `The original of a restored cluster` {
+@Suite struct `The original cluster after its backup is restored elsewhere` {
   @Test(arguments: [(11, 10, true), (9, 10, false), (29, 3600, false), (30, 3600, true)])
   func `after a restore, the original cluster keeps running unless it has just started`(
     uptime: Int, age: Int, keepsRunning: Bool

@@ -40,7 +40,10 @@ private func later(_ seconds: Int64) -> WallTime {
     #expect(try RestorePlan.steps(for: observed).first == .prepareStore)
   }
 
-  @Test mutating func `a restore stops the cluster only once confirmed and prepared`() throws {
+  @Test
+  mutating func
+    `a restore stops the cluster only after confirmation and after preparing the new store`() throws
+  {
     observed.existingCluster = "a"
     #expect(
       try RestorePlan.steps(for: observed).starts(with: [.confirm, .prepareStore, .stopCluster]))
@@ -82,7 +85,7 @@ private func later(_ seconds: Int64) -> WallTime {
     }
   }
 
-  @Test func `the new revision exceeds that of a store which is ahead of the clock`() {
+  @Test func `the restored revision exceeds the current one, however high that is`() {
     let increase = RestoreRevision.revisionBump(
       snapshot: 7, created: created, current: 1 << 49, now: later(1))
     #expect(7 + increase > 1 << 49)

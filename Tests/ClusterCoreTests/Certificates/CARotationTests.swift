@@ -20,7 +20,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(due == [false, false, true, true, true])
   }
 
-  @Test func `a certificate is due if it would outlast the currently configured validity`() {
+  @Test func `a certificate is due for renewal if it would outlast the configured validity`() {
     #expect(lifetime(0, 360).isRenewalDue(at: time(day: 1), validity: year / 4))
     #expect(lifetime(10, 370).isRenewalDue(at: time(day: 9), validity: year))
     #expect(!lifetime(0, 360).isRenewalDue(at: WallTime(milliseconds: -30_000), validity: year))

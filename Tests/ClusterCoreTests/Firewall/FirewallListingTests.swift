@@ -64,7 +64,7 @@ import Testing
     #expect(script(listing, rules).suffix(2) == ["-I FORWARD 2 -j KEELSON-FORWARD", "COMMIT"])
   }
 
-  @Test func `only external Service addresses are opened, before the chains of ufw`() {
+  @Test func `only external Service addresses are opened, ahead of ufw's chains`() {
     let listing = """
       :INPUT DROP [0:0]
       -A INPUT -j ufw-before-input
@@ -110,7 +110,7 @@ import Testing
     #expect(addsRange(besides: "trusted\n  sources: 10.244.0.0/16\n") == false)
   }
 
-  @Test func `a port that was opened only at run time prevents a reload`() {
+  @Test func `firewalld settings that a reload would lose are detected`() {
     let saved = "public (default)\n  interfaces: \n  ports: 22/tcp\n  rich rules: \n"
     let runtime = "public (default, active)\n  interfaces: eth0\n  ports: 22/tcp 2222/tcp\n"
     #expect(

@@ -91,14 +91,17 @@ extension HealthSnapshot {
   }
 
   @Test(arguments: [true, false])
-  mutating func `a hung disk is reported instead of the network`(servesReads: Bool) {
+  mutating func `a member with a hung disk is reported as a disk fault, not a network fault`(
+    servesReads: Bool
+  ) {
     snapshot.members[1].errors = ["etcdserver: this member's disk is not responding"]
     snapshot.members[1].servesReads = servesReads
     #expect(snapshot.ids == ["MemberDown"])
     #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("check the disk"))
   }
 
-  @Test mutating func `a sidecar whose keys could not be read is not healthy`() {
+  @Test
+  mutating func `a component whose state could not be read from the store is reported as down`() {
     var sidecar = HealthSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
     sidecar.state = .unknown
     snapshot.failedSidecars = [sidecar]
@@ -106,7 +109,7 @@ extension HealthSnapshot {
     #expect(ClusterHealth(snapshot).findings[0].fix.contains("could not be read"))
   }
 
-  @Test mutating func `a member that only this host cannot reach is not down`() {
+  @Test mutating func `a member that only this host cannot reach is not reported as down`() {
     (snapshot.members[1].failure, snapshot.members[1].servesReads) = ("timed out", false)
     #expect(snapshot.ids == ["StoreUnreachable"])
     #expect(ClusterHealth(snapshot).store.failureTolerance == 1)
@@ -124,7 +127,9 @@ extension HealthSnapshot {
   }
 
   @Test(arguments: [("1.4.10", false), ("1.2.0", false), ("1.1.0", true), ("1.5.0", true)])
-  mutating func `a node may be two minor versions older`(version: String, isFault: Bool) {
+  mutating func `a node more than two minor versions behind is reported as version skew`(
+    version: String, isFault: Bool
+  ) {
     snapshot.edit(3) { $0.version = version }
     #expect(snapshot.ids == [isFault ? "VersionSkew" : "VersionsDiffer"])
   }
@@ -162,7 +167,7 @@ extension HealthSnapshot {
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `an unencrypted backup is reported if any member encrypts`() {
+  @Test mutating func `an unencrypted backup is reported if any member encrypts its data`() {
     var record = HostBackupStatus(host: "c1", interval: .seconds(86_400), since: now)
     record.lastSuccess = .init(time: now, location: "/b", sizeBytes: 1, isEncrypted: false)
     snapshot.backups = HostBackupStatus(record.json).map { [$0] }
@@ -188,7 +193,7 @@ extension HealthSnapshot {
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `the fix for a lost host can be run on the remaining hosts`() {
+  @Test mutating func `the suggested fix for a lost host can be run on the remaining hosts`() {
     snapshot.powerOff(0)
     snapshot.hosts.swapAt(0, 3)
     #expect(ClusterHealth(snapshot).findings[0].fix.hasSuffix("'keelson hosts remove c1' on c2"))
@@ -210,7 +215,7 @@ extension HealthSnapshot {
     #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("run 'kill -KILL 42' on n1"))
   }
 
-  @Test mutating func `the fix for a full store-only cluster uses keelson store up`() {
+  @Test mutating func `the suggested fix for a full store-only cluster uses keelson store up`() {
     snapshot.members[0].errors = ["memberID:1 alarm:NOSPACE "]
     (snapshot.members[0].sizeBytes, snapshot.startCommand) = (100, "keelson store up")
     #expect(ClusterHealth(snapshot).text.contains("'keelson store up --quota-backend-bytes 200'"))

@@ -16,7 +16,7 @@ private func time(_ seconds: Int) -> Instant {
     #expect(Set(rounds.joined()) == Set(others))
   }
 
-  @Test func `a failure is reported only if it persists, and its peer stays selected`() {
+  @Test func `a failure is reported only if it persists, and the failing peer is tested again`() {
     var checks = NetworkChecks(node: "a")
     let others = ["b", "c", "d", "e", "f"]
     let peer = checks.peersToTest(among: others)[2]
@@ -39,8 +39,9 @@ private func time(_ seconds: Int) -> Instant {
   }
 }
 
-@Suite struct `The standby of an add-on` {
-  @Test func `the first live host runs an add-on while its host is down, and briefly after`() {
+@Suite struct `Add-on failover` {
+  @Test func `the first live host runs an add-on while its usual host is down, and briefly after`()
+  {
     var decisions = ["b": AddOnFailoverDecider(), "c": AddOnFailoverDecider()]
     var running: Set<String> = []
     for second in stride(from: 0, through: 200, by: 10) {

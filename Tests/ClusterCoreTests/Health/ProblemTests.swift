@@ -18,9 +18,11 @@ import Testing
   }
 
   @Test(arguments: OperationalProblem.Kind.allCases)
-  mutating func `each kind of problem needs action, also after encoding and decoding`(
-    kind: OperationalProblem.Kind
-  ) throws {
+  mutating func
+    `every kind of problem survives a JSON round trip and is reported as needing action`(
+      kind: OperationalProblem.Kind
+    ) throws
+  {
     report(kind, about: "c1", on: 3)
     let sent = try #require(snapshot.hosts[3].report)
     #expect(HostHealth(sent.json) == sent && ClusterHealth(snapshot).needsAction)
@@ -36,13 +38,17 @@ import Testing
     #expect(ClusterHealth(snapshot).findings.map(\.host) == [names[broken]])
   }
 
-  @Test mutating func `a host whose own pods fail has one network finding`() {
+  @Test mutating func `a host with a broken pod network is reported once, not again for its peers`()
+  {
     report(.podNetwork, about: "", on: 3)
     report(.peerNetwork, about: "n1", on: 0)
     #expect(snapshot.ids == ["PodNetworkDown"])
   }
 
-  @Test mutating func `a host that is off, old or starting has no network finding`() {
+  @Test
+  mutating func
+    `no network fault is reported for a host that is off, starting or has no test pods`()
+  {
     for name in ["c2", "c3", "n1"] { report(.peerNetwork, about: name, on: 0) }
     snapshot.edit(1) { $0.hasTestPods = false }
     snapshot.edit(2) { $0.uptimeSeconds = 3 }
@@ -66,7 +72,10 @@ import Testing
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `a reboot is refused for lost quorum, but not for a full volume`() throws {
+  @Test
+  mutating func `a reboot is refused if the store would lose quorum, but not for a full volume`()
+    throws
+  {
     let host = Host(name: "c1", address: try #require(IPv4Address("192.0.2.1")), roles: .all)
     report(.volumeFull, about: "persistentvolumeclaim/a/b", on: 0)
     let check = RebootSafetyCheck(status: ClusterHealth(snapshot).json)

@@ -120,7 +120,7 @@ private struct Link {
     }
   }
 
-  @Test func `a host that was itself stalled does not claim the virtual IP`() {
+  @Test func `a host does not claim the virtual IP immediately after it was stalled`() {
     let (start, own) = (Instant(nanoseconds: 0), IPv4Address(bits: 1))
     var election = VirtualIPElection(localAddress: own, isHolder: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)

@@ -56,7 +56,7 @@ import Testing
     #expect(fault?.description.hasPrefix(message) == true)
   }
 
-  @Test func `a randomly mutated inventory is either rejected or complete`() {
+  @Test func `a randomly mutated inventory is either rejected or valid`() {
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
@@ -71,7 +71,7 @@ import Testing
   }
 }
 
-@Suite struct `The fleet plan` {
+@Suite struct `Planning the changes that bring hosts in line with the inventory` {
   private let desired = host("n1", 4)
   private var plan = FleetPlan(program: "p", files: ["f": "1"])
   private var healthy = FleetPlan.HostState()
@@ -88,7 +88,7 @@ import Testing
     return plan.changes(for: desired, observed: found)
   }
 
-  @Test func `the plan is empty for a healthy host, and lists each drift`() {
+  @Test func `the plan is empty for a healthy host, and has one change for each kind of drift`() {
     #expect(changes { _ in } == [])
     #expect(changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
     #expect(changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running (a, b)")])

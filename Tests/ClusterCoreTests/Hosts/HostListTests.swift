@@ -84,7 +84,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(rejection?.message.contains(reason) == true)
   }
 
-  @Test func `the last serving host of a role cannot be removed`() throws {
+  @Test func `the last active control-plane host cannot be removed`() throws {
     var joining = host("joining", 4, .all)
     joining.isServing = false
     let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
@@ -156,7 +156,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     ("1.4.0", .store, true),
     ("1.3.0", .all, false), ("1.7.0", .all, false), ("", .node, false),
   ])
-  func `a control plane of version 1_5 accepts only versions within the skew policy`(
+  func `a 1.5 control plane accepts only hosts whose version is within the skew policy`(
     version: String, roles: HostRoles, isAllowed: Bool
   ) {
     #expect(
@@ -174,7 +174,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   }
 
   @Test(arguments: [HostRoles.node, .controlPlane])
-  func `this version is compatible with the released version`(roles: HostRoles) {
+  func `the current Keelson version and release 0.1.0 can run in one cluster`(roles: HostRoles) {
     #expect(
       VersionSkew.skewViolation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil
     )

@@ -2,7 +2,7 @@ import ClusterCore
 import JSON
 import Testing
 
-@Suite struct `A host that the store does not list` {
+@Suite struct `A host that is missing from the store's host list` {
   private func node(_ number: UInt32, uidLength: Int = Host.uidLength) -> Host {
     var node = host("n\(number)", number)
     node.uid = String(repeating: "\(number)", count: uidLength)

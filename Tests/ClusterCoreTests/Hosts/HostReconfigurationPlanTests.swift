@@ -89,7 +89,7 @@ private func request(_ roles: HostRoles) -> HostReconfigurationPlan.Request {
     }
   }
 
-  @Test func `an address change is suggested when the address is lost`() {
+  @Test func `a host that has lost its IP address gets an error that lists its usable addresses`() {
     #expect(throws: HostChangeError.addressLost(address(1), usable: [address(2)])) {
       try ClusterModel(.node, others: [.all]).steps(.init(), addresses: [2])
     }
@@ -112,7 +112,7 @@ private func request(_ roles: HostRoles) -> HostReconfigurationPlan.Request {
     }
   }
 
-  @Test func `a host cannot claim another host's address, record or pod range`() throws {
+  @Test func `a host cannot take another host's address, registration or pod range`() throws {
     let model = ClusterModel(.node, others: [.all])
     let reserved = ReservedAddresses([IPv4Range(address(100), prefixLength: 32)])
     var desired = model.own
@@ -153,7 +153,7 @@ private func request(_ roles: HostRoles) -> HostReconfigurationPlan.Request {
     #expect(isConverted && !hasOld)
   }
 
-  @Test func `the conversion is rejected if a removed node has pods or volumes`() {
+  @Test func `the conversion is rejected if a node that it would remove has pods or volumes`() {
     var observed = observed
     (observed.pods["n1"], observed.pods["n2"]) = (["a"], ["b"])
     #expect(throws: MultiHostConversionPlan.Failure.podsRunning(node: "n2", ["b"])) {
@@ -167,7 +167,7 @@ private func request(_ roles: HostRoles) -> HostReconfigurationPlan.Request {
 }
 
 @Suite struct `Host revocation` {
-  @Test func `shared CNs are revoked once no server depends on them, even after a restore`() {
+  @Test func `shared certificate CNs are revoked once no server uses them, and stay revoked`() {
     var (first, second) = (host("c1", 1, .all), host("c2", 2, .store))
     (first.uid, second.uid) = ("1", "2")
     let added = ["3": HostRevocation(of: host("c3", 3, .all), at: WallTime(milliseconds: 5))]

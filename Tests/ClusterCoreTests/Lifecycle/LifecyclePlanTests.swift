@@ -34,7 +34,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(try plan.steps().contains(.addMember))
   }
 
-  @Test func `after a change of roles, the member is added before the process table changes`()
+  @Test func `after a role change, the store member is added before the processes are updated`()
     throws
   {
     var changed = record("a", 1)
@@ -84,7 +84,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(warnings == [false, false, true, false, true])
   }
 
-  @Test func `a repeated restore keeps the servers that the first attempt has replaced`() {
+  @Test func `a repeated restore still remembers the servers that the first attempt replaced`() {
     var replaced = PreRestoreServers()
     replaced.add([record("a", 1), record("b", 2), record("n", 3, .node)])
     replaced = PreRestoreServers(replaced.json)
@@ -129,7 +129,8 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(steps == [.promote])
   }
 
-  @Test func `an automatic switch to the new CA waits half of the old CA's remaining validity`() {
+  @Test
+  func `an automatic switch waits at most half the old CA's remaining life for lagging hosts`() {
     #expect(plan(day: 2451, reported: 2).nextStepTime(from: introduced) == time(day: 2815))
     #expect(plan(day: 2451, reported: 1).nextStepTime(from: introduced) == time(day: 3050))
   }
@@ -139,7 +140,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(try plan(day: 3500, reported: 2).steps(from: old, isRequested: false) == [.introduce])
   }
 
-  @Test func `only a CA that is not valid now is replaced`() {
+  @Test func `a CA is replaced only if it has expired or is not yet valid`() {
     let steps = [9, 10, 3660].map {
       plan(day: $0, reported: 2).replacementSteps(from: CARotationState(signer: lifetime(10, 3660)))
     }

@@ -156,7 +156,7 @@ private struct SimulatedSupervisor {
     }
   }
 
-  @Test func `a process of an earlier release is killed only if a signal has stopped it`() {
+  @Test func `a process without liveness probes is killed only if a signal has stopped it`() {
     var host = SimulatedSupervisor()
     host.handlesProbes = false
     host.behavior = .deadlocked
@@ -168,7 +168,7 @@ private struct SimulatedSupervisor {
   }
 
   @Test(arguments: 0..<24 as Range<UInt64>)
-  func `hung processes are killed, but none for overload, suspension or a pause`(
+  func `hung processes are killed, but overloaded, suspended or briefly paused ones are not`(
     seed: UInt64
   ) {
     var random = PRNG(seed: seed)

@@ -156,7 +156,9 @@ extension HistoryLog {
   }
 
   @Test(arguments: ["another key", "an older store", "a damaged manifest"])
-  func `a history that cannot be continued is moved aside and not deleted`(cause: String) throws {
+  func `a history that is damaged or does not match the store is moved aside, not deleted`(
+    cause: String
+  ) throws {
     let revision = try committedLog().manifest.revision
     let files = try disk.list(nil).sorted()
     if cause == "a damaged manifest" { disk.tamperWithFile(HistoryManifest.path) { $0[30] ^= 1 } }

@@ -9,7 +9,10 @@ import Testing
 
   func second(_ number: Int64) -> WallTime { WallTime(milliseconds: number * 1000) }
 
-  @Test func `after any expiry, a past state is either correct or in a reported gap`() throws {
+  @Test
+  func `after expiry, a read at a past revision is correct or the revision is in a reported gap`()
+    throws
+  {
     var hiddenCount = 0
     for seed: UInt64 in 0..<40 {
       var random = PRNG(seed: seed)
@@ -39,7 +42,10 @@ import Testing
     #expect(hiddenCount > 1000)
   }
 
-  @Test func `a version expires when its replacement does, and a current one never does`() throws {
+  @Test
+  func `a version expires with the change that replaced it, and the current version never does`()
+    throws
+  {
     var log = try HistoryLog(on: disk)
     try log.write("unchanged", to: "a/1")
     for revision in 3...6 { try log.write("v\(revision)", to: "a/2") }

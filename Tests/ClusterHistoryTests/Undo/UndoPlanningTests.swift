@@ -31,7 +31,9 @@ import Testing
     history.patch(.persistentVolumeClaim, "files", ["spec": UndoCluster.claimSpec("external")])
   }
 
-  @Test func `an undo by name reverts the last change, and a second one reverts the undo`() throws {
+  @Test func `undoing a named object reverts its last change, and a second undo reverts the first`()
+    throws
+  {
     set(["x": "2"])
     set(["x": "3"])
     try history.perform(history.plan(byName))
@@ -58,7 +60,9 @@ import Testing
       conflicts.count == 1 && conflicts.allSatisfy { $0.contains("data.x") && $0.contains("bob") })
   }
 
-  @Test func `an undo reverts exactly the fields that the user changed after the start`() throws {
+  @Test func `an undo by user reverts exactly the fields that the user changed since a revision`()
+    throws
+  {
     for seed: UInt64 in 0..<20 {
       var random = PRNG(seed: seed)
       let (start, before) = (history.revision, data)
@@ -77,7 +81,9 @@ import Testing
     }
   }
 
-  @Test func `repeating a finished undo changes nothing, and its ID reverts it`() throws {
+  @Test func `repeating a finished undo changes nothing, and an undo can be reverted by its ID`()
+    throws
+  {
     let query = "namespace=shop&since=\(history.revision)"
     set(["x": "2"])
     history.patch(.configMap, "b", [:])
@@ -99,7 +105,7 @@ import Testing
     #expect(try steps("since=10m&namespace=other") == [])
   }
 
-  @Test func `a deleted object is restored with a new UID, and a repetition does not delete it`()
+  @Test func `a deleted object is restored with a new UID, and a repeated undo changes nothing`()
     throws
   {
     let uid = history[.configMap, "a"]?["metadata"]?["uid"]
@@ -124,7 +130,7 @@ import Testing
   }
 
   @Test(arguments: [("bob", 1), ("alice", 61)])
-  func `a recreated object is not deleted by name, and the advice names the deletion`(
+  func `undoing a recreated object by name is refused, with the deletion's revision as advice`(
     user: String, seconds: Int64
   ) throws {
     let deletion = try history.delete(.configMap, "a")
@@ -136,13 +142,16 @@ import Testing
   }
 
   @Test(arguments: ["namespaces&name=shop", "persistentvolumeclaims&namespace=shop&name=files"])
-  func `a namespace or a claim is never deleted by name`(query: String) throws {
+  func `undoing a named namespace or PVC never deletes it`(query: String) throws {
     createClaim()
     let plan = try history.plan("resource=" + query)
     #expect(plan.steps == [] && plan.problems.count == 1)
   }
 
-  @Test func `deleting a claim, or an object that somebody else changed, is a conflict`() throws {
+  @Test
+  func `an undo that would delete a PVC, or an object that another user changed, is a conflict`()
+    throws
+  {
     let (claim, map) = (createClaim(), history.patch(.configMap, "b", [:]))
     #expect(try !history.plan("revision=\(claim)").conflicts.isEmpty)
     #expect(try history.plan("revision=\(map)").conflicts.isEmpty)
@@ -150,7 +159,7 @@ import Testing
     #expect(try !history.plan("revision=\(map)").conflicts.isEmpty)
   }
 
-  @Test func `an operator's change of only the metadata is skipped and kept`() throws {
+  @Test func `an undo skips and keeps a service account's metadata-only change`() throws {
     set(["x": "2"])
     history.patch(
       .configMap, "a", ["metadata": ["labels": ["seen": "yes"]]], as: "system:serviceaccount:a:b")

@@ -5,7 +5,9 @@ import Testing
 @Suite struct `An undo without --force` {
   let count = ProcessInfo.processInfo.environment["KEELSON_UNDO_SEEDS"].flatMap { Int($0) } ?? 100
 
-  @Test func `an undo erases no volume, and succeeds only if all is restored and ready`() throws {
+  @Test func `an undo erases no volume, and succeeds only if all objects are restored and ready`()
+    throws
+  {
     var outcomes: [String: Int] = [:]
     for seed in 1...count {
       let run = try UndoSimulation(seed: UInt64(seed))
@@ -19,7 +21,7 @@ import Testing
     #expect(outcomes["conflict"] != nil && outcomes["failure"] != nil)
   }
 
-  @Test func `an undo does not succeed while a scale-down can still delete a claim`() throws {
+  @Test func `an undo does not succeed while a scale-down can still delete a PVC`() throws {
     #expect(try UndoSimulation(seed: 647).violations == [])
   }
 

@@ -83,7 +83,9 @@ import Testing
     expectError(containing: "no valid key") { try cluster.directory.storeKey() }
   }
 
-  @Test func `the store's key file opens a backup for as long as it has the old key`() throws {
+  @Test func `the store's key file decrypts a backup as long as it still contains the old key`()
+    throws
+  {
     #expect(try opens(writtenWith: Bytes(oldKey), readWith: Bytes("\(newKey)\n\(oldKey) # old\n")))
     #expect(try !opens(writtenWith: Bytes(oldKey), readWith: Bytes("\(newKey)\n")))
   }

@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: ["store.tar", "store.tar.enc"])
-  func `a backup that release 0.1.6 wrote is verified and has a valid plan`(name: String) throws {
+  func `a backup from release 0.1.6 is verified and has a valid cluster plan`(name: String) throws {
     let samples = Files.directory(of: #filePath) + "/../../../Fixtures/backups/"
     let passphrase = name == "store.tar" ? nil : try BackupPassphrase(file: samples + "passphrase")
     let archive = try BackupArchive(path: samples + name, passphrase: passphrase, steps: nil)
@@ -49,11 +49,12 @@ import Testing
   }
 
   @Test(arguments: ["cluster.json", "pki/api-ca.key", "pki/peer-ca.crt"])
-  func `a backup without its plan or a CA is rejected`(name: String) {
+  func `a backup without its cluster plan or a CA is rejected`(name: String) {
     expectError(containing: name) { try target(backup(changes: [name: nil])) }
   }
 
-  @Test func `a plan of a newer format names the release that can restore it`() {
+  @Test
+  func `the error for a cluster plan in a newer format names the release that can restore it`() {
     let plan: Bytes = #"{"format": "keelson.cluster/3"}"#
     expectError(containing: "use Keelson 1.2.3") {
       try target(backup(changes: ["cluster.json": plan]))
@@ -61,7 +62,8 @@ import Testing
   }
 
   @Test(arguments: ["", ".", "..", "../other", "/etc"])
-  func `a plan with a name that is not a file name is rejected`(name: String) {
+  func `a cluster plan is rejected if a node or member name is not a valid file name`(name: String)
+  {
     var (withNode, withMember) = (ClusterPlan.singleHost(), ClusterPlan.singleHost())
     (withNode.nodes[0], withMember.members[0].name) = (name, name)
     for plan in [withNode, withMember] {
@@ -69,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func `a plan of another cluster than the manifest's is rejected`() {
+  @Test func `a backup whose cluster plan and manifest name different clusters is rejected`() {
     var plan = ClusterPlan.singleHost()
     plan.token = "keelson-2"
     expectError(containing: "is invalid") { try target(backup(of: plan)) }
@@ -81,19 +83,23 @@ import Testing
   }
 
   @Test(arguments: ["--name=a", "--address=192.0.2.1", "--roles=all", "--overlay=vxlan"])
-  func `a host flag is rejected for a single-host backup`(argument: String) {
+  func `flags for multi-host restores are rejected for a single-host backup`(argument: String) {
     expectError(containing: "only to the backup of a multi-host") {
       try target(backup(), [argument])
     }
   }
 
-  @Test func `a restore records other files in the directory, so that a purge keeps them`() throws {
+  @Test func `a restore detects unrelated files in the directory, so that a purge keeps them`()
+    throws
+  {
     #expect(try !target(backup()).plan.sharesDirectory)
     try write("", to: directory.path + "/notes.txt")
     #expect(try target(backup()).plan.sharesDirectory)
   }
 
-  @Test func `a new host gets the plan and the keys, and its earlier keys are moved aside`() throws
+  @Test
+  func `a new host gets the backup's cluster plan and keys, and its old CA key is moved aside`()
+    throws
   {
     try write("other cluster", to: directory.privateKeyFile("api-ca"))
     try write("store key", to: directory.privateKeyFile("store-encryption"))
@@ -106,7 +112,7 @@ import Testing
     #expect(try Files.read("\(directory.pki)/\(previous)/api-ca.key") == "other cluster")
   }
 
-  @Test func `a host of the cluster keeps its newer plan, CAs and configuration files`() throws {
+  @Test func `an existing host keeps its newer cluster plan, CAs and configuration files`() throws {
     try write("rotated", to: directory.privateKeyFile("api-ca"))
     try write("edited", to: directory.registriesFile)
     try install(backup(changes: ["registries.yaml": "old"]), existing: .singleHost(nodes: 3))
@@ -116,7 +122,9 @@ import Testing
     #expect(try Files.read(directory.privateKeyFile("peer-ca")) == "from backup")
   }
 
-  @Test func `a file that a flag names must be in the backup or on the host`() throws {
+  @Test func `a file that an API server flag refers to must be in the backup or on the host`()
+    throws
+  {
     var plan = ClusterPlan.singleHost()
     let policy = cluster.file("etc/audit.yaml")
     plan.apiServerFlags = ["--audit-policy-file=\(policy)"]

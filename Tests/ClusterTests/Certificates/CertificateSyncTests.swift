@@ -70,7 +70,7 @@ import Testing
       server.covers(hostName: "kubernetes.default.svc") && server.covers(address: "10.96.0.1"))
   }
 
-  @Test func `a repeated sync changes no certificate, and is due after two thirds of a year`()
+  @Test func `a repeated sync changes no certificate, and the next is due in two thirds of a year`()
     throws
   {
     #expect(try replaced { try sync() } == [])
@@ -158,7 +158,7 @@ import Testing
     #expect(try rotate().map(\.fingerprint) == [first[1].fingerprint])
   }
 
-  @Test func `a rotation that was interrupted after it moved the key is completed`() throws {
+  @Test func `a CA rotation that was interrupted after renaming the new key is completed`() throws {
     try sync { $0.rotated = [.api] }
     let trusted = try files.readCertificates("api-ca")
     try Files.rename(
@@ -171,7 +171,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `an interrupted replacement leaves a certificate with its key`(hasMovedKey: Bool) throws {
+  func `an interrupted certificate replacement is recovered to a matching certificate and key`(
+    hasMovedKey: Bool
+  ) throws {
     let (name, pending) = ("clients/root", "clients/root" + TLSCredentials.pendingSuffix)
     let (old, new) = (try leaf(name), try leaf("api/n1"))
     try Files.rename(directory.certificateFile("api/n1"), to: directory.certificateFile(pending))

@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test func `a setting replaces only the flag with exactly its name, of its own component`() {
+  @Test func `a setting replaces only the flag of the same name, and only for its own component`() {
     var plan = ClusterPlan.singleHost()
     plan.nodeSettings.agentFlags = ["--log=a", "--log-level=info", "--log=b"]
     plan.apiServerFlags = ["--log=a"]

@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `with one CA, peers are checked by name and signing requests are not signed`(
+  func `with a single CA, store peers are checked by CN and CSR signing is disabled`(
     hasSingleCA: Bool
   ) throws {
     var plan = ClusterPlan.singleHost()
@@ -116,7 +116,7 @@ import Testing
     #expect(try flags(of: "n2", in: plan).integer("port") == 4000)
   }
 
-  @Test func `a joining server changes only the server addresses in a node's command lines`() throws
+  @Test func `adding a server changes only the server addresses in a node's command lines`() throws
   {
     func arguments(_ servers: [Host]) throws -> [String] {
       try table(.of(.sample(5, .node), servers: servers)).rows.flatMap(\.arguments)

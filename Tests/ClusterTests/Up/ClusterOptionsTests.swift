@@ -22,7 +22,7 @@ import Testing
     }
   }
 
-  @Test func `the flags are saved in the plan`() throws {
+  @Test func `the flags are saved in the cluster plan`() throws {
     let plan = try applying([
       "--cluster-cidr=10.8.0.0/16", "--node-cidr=10.9.0.0/24", "--pki=simple", "--static-pods",
       "--quota-backend-bytes=4194304", "--certificate-validity=24h", "--ca-validity=96h",
@@ -65,7 +65,7 @@ import Testing
     expectError(containing: "managed by keelson up") { try applying([argument]) }
   }
 
-  @Test func `static pods need a node`() {
+  @Test func `--static-pods is rejected with --nodes=0`() {
     expectError(containing: "--nodes 0") { try applying(["--static-pods", "--nodes=0"]) }
   }
 

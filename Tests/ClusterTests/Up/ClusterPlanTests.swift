@@ -46,7 +46,7 @@ import Testing
     #expect(try format { $0 = .of(.sample(1), servers: []) } == "keelson.cluster/2")
   }
 
-  @Test func `a plan without settings keeps the process runtime and has no network`() throws {
+  @Test func `a minimal plan defaults to the process runtime and no pod network`() throws {
     let plan = try ClusterPlan(
       decoding: """
         {"format": "keelson.cluster/1", "token": "t", "nodes": ["n1"],
@@ -84,7 +84,10 @@ import Testing
     }
   }
 
-  @Test func `running only the store keeps the nodes and API servers for the next start`() throws {
+  @Test
+  func `switching to store-only mode keeps the node and API server settings for the next start`()
+    throws
+  {
     let full = ClusterPlan.singleHost(members: 3, nodes: 2, apiServers: 2)
     var reduced = full
     reduced.reduceToStoreOnly()
@@ -102,7 +105,9 @@ import Testing
     #expect(plan.nodes == ["n1", "n2", "n3"])
   }
 
-  @Test func `on the bridge, the third member avoids the NodePort range`() throws {
+  @Test func `on the bridge address, the third store member uses ports outside the NodePort range`()
+    throws
+  {
     let members = ClusterPlan.singleHost(members: 3).members
     let bridge = try #require(IPv4Address("10.243.0.1"))
     #expect(members.map(\.clientPort) == [12379, 22379, 32379])

@@ -58,7 +58,7 @@ import Testing
     #expect(try after["current-context"] == "keelson" && permissions(of: path) == 0o640)
   }
 
-  @Test func `another cluster gets the next name, and each keeps its own credentials`() throws {
+  @Test func `each additional cluster gets a numbered name and keeps its own credentials`() throws {
     for number in [1, 2, 3, 2] {
       try merge(text(port: number, ca: "c\(number)", key: "k\(number)"))
     }

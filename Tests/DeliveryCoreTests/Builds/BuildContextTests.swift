@@ -16,7 +16,9 @@ import Testing
     #expect(!rules.ignores(included))
   }
 
-  @Test func `an ignored directory is searched only if it may contain exceptions`() throws {
+  @Test func `an ignored directory is searched only if a negated pattern may match inside it`()
+    throws
+  {
     let rules = try IgnoreRules("*\n!target/lib*/*.jar")
     let searched = ["target", "target/libs", "target/classes", "tar"].filter(
       rules.mayHaveExceptions)

@@ -38,7 +38,7 @@ func digest(_ number: Int) -> ContentDigest {
     #expect(garbage() == [6])
   }
 
-  @Test mutating func `collects an unreferenced blob only after the push-window period`() {
+  @Test mutating func `collects an unreferenced blob only after the grace period for pushes`() {
     inventory.blobs[digest(5)] = time(90)
     inventory.blobs[digest(6)] = time(91)
     #expect(garbage() == [1, 2, 3, 4, 5])

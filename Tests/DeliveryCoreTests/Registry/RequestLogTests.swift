@@ -39,7 +39,8 @@ import Testing
     #expect(!log.isChangingManifest)
   }
 
-  @Test mutating func `the log counts as incomplete if a request succeeds without a start line`() {
+  @Test
+  mutating func `the log is marked incomplete if a request succeeds whose start was not logged`() {
     receive(line("GET", "/v2/", status: 401))
     #expect(log.isComplete)
     receive(line("GET", "/v2/", status: 200))

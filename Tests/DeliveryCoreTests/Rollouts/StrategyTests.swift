@@ -9,7 +9,9 @@ let errorGate =
   "{name: errors, successCondition: result < 0.05, provider: {prometheus: {query: q}}}"
 
 @Suite struct `A rollout strategy` {
-  @Test func `parses steps in the Argo Rollouts format, and ends at weight 100`() throws {
+  @Test func `parses steps in the Argo Rollouts format, and appends a final step with weight 100`()
+    throws
+  {
     let strategy = try RolloutStrategy(
       """
       canary:
@@ -43,7 +45,7 @@ let errorGate =
       #expect(throws: JSONFieldError.self) { try RolloutStrategy(text) }?.path == "strategy" + path)
   }
 
-  @Test func `a strategy with random byte changes is either rejected or complete`() {
+  @Test func `a randomly mutated strategy is either rejected or ends at weight 100`() {
     var random = PRNG(seed: 1)
     let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {

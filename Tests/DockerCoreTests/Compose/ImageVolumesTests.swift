@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test(arguments: ["", "volumes: [/data]"])
-  func `scaling keeps the claim and copies image files only for new replicas`(key: String) throws {
+  func `scaling keeps the PVC and copies image files only for new replicas`(key: String) throws {
     let one = try up(server(replicas: 1, key))
     let three = try up(server(replicas: 3, key), after: one)
     #expect(container(one).at("volumeMounts")[0]?["subPath"] == "0")
@@ -83,7 +83,7 @@ import Testing
     #expect(container(try up(directory)).at("volumeMounts")[0]?["subPath"] == "0")
   }
 
-  @Test func `a claim of an older release keeps its layout and is not shared`() throws {
+  @Test func `a PVC from an older release keeps its layout and supports only one replica`() throws {
     let directory = server(replicas: 1, "volumes: [/data]")
     let old = ProjectTranslation(try directory.project())
     #expect(container(try up(directory, after: old)) == container(old))
@@ -94,7 +94,7 @@ import Testing
   }
 
   @Test(arguments: ["", "volumes: [/data]"])
-  func `replicas of an older release keep running`(key: String) throws {
+  func `replicas that an older release created are left unchanged`(key: String) throws {
     let old = ProjectTranslation(try server(replicas: 2, key).project())
     #expect(try up(server(replicas: 2, key), after: old).objects == old.objects)
     #expect(throws: ComposeFinding.self) {

@@ -67,7 +67,7 @@ import Testing
     #expect(try directory.web() == ["image": "c", "user": "b"])
   }
 
-  @Test func `the tags reset and override remove and replace values of an earlier file`() throws {
+  @Test func `the !reset and !override tags remove and replace values of an earlier file`() throws {
     let override = "services: {web: {ports: !reset [], cap_add: !override [B]}, db: !reset null}"
     let directory = ProjectFixture(
       "services: {web: {image: a, ports: [80], cap_add: [A]}, db: {image: a}}",

@@ -29,7 +29,9 @@ import Testing
     #expect(try workload(ProjectFixture(web: key))["kind"]?.string == kind)
   }
 
-  @Test func `an empty entrypoint makes the command the program`() throws {
+  @Test func `with an empty entrypoint, the compose command becomes the container's command`()
+    throws
+  {
     let container = try container(
       ProjectFixture(web: "entrypoint: ''", #"command: a "b c" d\ e ''"#))
     #expect(container["command"] == ["a", "b c", "d e", ""])
@@ -70,7 +72,10 @@ import Testing
       ])
   }
 
-  @Test func `a pod of the old version does not end the wait for a service`() throws {
+  @Test
+  func `a ready pod of the previous configuration does not count as the service being healthy`()
+    throws
+  {
     let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
     let goal = try ServiceWaitCondition(
       .healthy, of: new.project().services[0], workload: workload(new))

@@ -79,7 +79,8 @@ extension Conformance {
       return !status.isZombie
     }
 
-    @Test func `the supervisor records the exit code and the log, and exits when released`()
+    @Test
+    func `the supervisor records the exit code and the log, and exits when the pod is released`()
       async throws
     {
       let pod = try Pod()
@@ -112,7 +113,9 @@ extension Conformance {
     }
 
     /// Two supervisors start together if an agent is killed while it starts one.
-    @Test func `a second supervisor does not outlive a first that is terminated`() async throws {
+    @Test func `a second supervisor also exits if the first is terminated while it starts`()
+      async throws
+    {
       let pod = try Pod()
       try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
       let first = try pod.supervisor()
@@ -214,7 +217,10 @@ extension Conformance {
     }
 
     /// The first release gave its processes pipes, which break when their supervisor exits.
-    @Test func `a process without fifos is killed before the next attempt`() async throws {
+    @Test
+    func `a process that cannot be adopted because it has no FIFOs is killed before a restart`()
+      async throws
+    {
       let pod = try Pod()
       let spec = pod.shell("sleep 60")
       try pod.writeDesiredState(1, spec)

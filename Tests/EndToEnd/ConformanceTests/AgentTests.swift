@@ -69,7 +69,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a pod that is being deleted is stopped and stays reported`() async throws {
+    @Test func `a pod that is being deleted is stopped, and its final status is reported`()
+      async throws
+    {
       try await AgentNode.serving { node, _ in
         let script = "trap 'exit 5' TERM; while :; do sleep 60 & wait $!; done"
         try await node.putDesiredPod("u1", script)
@@ -121,7 +123,8 @@ extension Conformance {
       }
     }
 
-    @Test func `the agent takes over an unowned heartbeat, and waits for another agent's`()
+    @Test
+    func `the agent takes over a heartbeat key without a lease, but waits for another agent's`()
       async throws
     {
       try await AgentNode.serving { node, cluster in
@@ -150,7 +153,7 @@ extension Conformance {
       }
     }
 
-    @Test func `an invalid desired pod is reported as invalid`() async throws {
+    @Test func `an invalid pod spec is reported as CreateContainerConfigError`() async throws {
       try await AgentNode.serving { node, _ in
         try await node.run(["put", node.desiredKey("u1"), "{\"spec\":{}}"])
         let status = try await eventually("u1 is refused") {

@@ -58,8 +58,7 @@ extension Conformance {
 
       """
 
-    @Test func `a definition and its objects are applied together, shown and deleted`() async throws
-    {
+    @Test func `a CRD and its objects are applied together, shown and deleted`() async throws {
       try await Self.serving { fixture in
         for (wrong, expectedMessage) in [
           ("colour: red", #"w.yaml:4:8: unknown field "spec.colour""#),

@@ -6,7 +6,7 @@ import Testing
 extension Conformance {
   /// Tests `keelson apply`, `delete` and `get` against a Keelson store member, without an API
   /// server or reconcilers.
-  @Suite struct `Administrative commands` {
+  @Suite struct `keelson apply, delete and get without an API server` {
     private struct Fixture {
       let keelson: Program
       let etcdctl: Program
@@ -190,7 +190,9 @@ extension Conformance {
       }
     }
 
-    @Test func `directories, standard input, lists and deletion with finalizers work`() async throws
+    @Test
+    func `apply reads directories, standard input and lists, and delete waits for finalizers`()
+      async throws
     {
       try await Self.serving { fixture in
         let keelson = fixture.keelson

@@ -5,8 +5,8 @@ import Testing
 extension Conformance {
   /// Tests the harness that the other suites depend on, with upstream programs against upstream
   /// etcd.
-  @Suite struct `The harness` {
-    @Test func `serves etcd over TLS and finds its leader`() async throws {
+  @Suite struct `The end-to-end test harness` {
+    @Test func `starts an etcd cluster with TLS and finds its leader`() async throws {
       let certificates = try await Certificates()
       try await StoreCluster.serving(3, server: .etcd, certificates: certificates) { cluster in
         let etcdctl = try cluster.etcdctl()

@@ -4,7 +4,7 @@ import Testing
 
 extension Conformance {
   /// Cluster directories that released versions wrote; see `Fixtures/released/README.md`.
-  @Suite struct `A cluster directory of format 1` {
+  @Suite struct `A cluster directory that an earlier release wrote in format 1` {
     private static func unpack(into directory: String) async throws {
       try Files.makeDirectories(directory, mode: 0o700)
       let tar = try Program.locate("tar", package: "tar").get()

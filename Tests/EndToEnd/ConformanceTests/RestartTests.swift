@@ -67,7 +67,8 @@ extension Conformance {
       }
     }
 
-    @Test func `serves all of its earlier data, and nothing else, when it runs alone`() async throws
+    @Test func `serves exactly the acknowledged writes when it restarts without its peers`()
+      async throws
     {
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())

@@ -93,7 +93,7 @@ extension Conformance {
       }
     }
 
-    @Test func `let a node read a Secret only while it is granted`() async throws {
+    @Test func `let a node read a Secret only while a grant key for it exists`() async throws {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")
@@ -151,7 +151,9 @@ extension Conformance {
       }
     }
 
-    @Test func `do not let a lease affect keys that its holder may not write`() async throws {
+    @Test func `do not let a client revoke or inspect a lease with keys that it may not write`()
+      async throws
+    {
       try await Self.serving { cluster in
         let root = try cluster.etcdctl()
         let node = try cluster.etcdctl(as: "n1")

@@ -45,7 +45,9 @@ extension Conformance {
       }
     }
 
-    @Test func `a pod preempts once the budget allows it, and keelson why explains each stage`()
+    @Test
+    func
+      `a pod preempts once the disruption budget allows it, and keelson why explains each stage`()
       async throws
     {
       try await UpCluster.with { cluster in

@@ -96,7 +96,7 @@ private func run(_ steps: [StoreInvocation], by program: Program) async throws
 extension Conformance {
   /// The output must match Debian's etcdctl 3.4 byte for byte.
   @Suite struct `The store commands` {
-    @Test func `get, put and del print as etcdctl does`() async throws {
+    @Test func `get, put and del print the same output as etcdctl`() async throws {
       var steps = [
         StoreInvocation("put a 1"), StoreInvocation("put b 2"),
         StoreInvocation("put c/1 {\"x\":1}"),
@@ -142,7 +142,7 @@ extension Conformance {
       try await compare(steps)
     }
 
-    @Test func `transactions read their script and print as etcdctl does`() async throws {
+    @Test func `txn reads its script and prints the same output as etcdctl`() async throws {
       func txn(_ script: String, _ flags: String = "") -> StoreInvocation {
         StoreInvocation("txn" + (flags.isEmpty ? "" : " " + flags), input: script)
       }
@@ -173,7 +173,7 @@ extension Conformance {
       try await compare(steps)
     }
 
-    @Test func `leases print as etcdctl does`() async throws {
+    @Test func `the lease commands print the same output as etcdctl`() async throws {
       var steps = [
         "lease list", "lease list -w json", "lease list -w fields", "lease grant", "lease grant x",
         "lease grant 1 2", "lease grant 9000000001", "lease grant 60",
@@ -198,7 +198,9 @@ extension Conformance {
       try await compare(steps.map { StoreInvocation($0) })
     }
 
-    @Test func `members, endpoints and alarms print as etcdctl does`() async throws {
+    @Test func `the member, endpoint and alarm commands print the same output as etcdctl`()
+      async throws
+    {
       var steps = ["put a 1"]
       for format in ["simple", "json", "table"] {
         steps += [
@@ -214,7 +216,8 @@ extension Conformance {
       try await compare(steps.map { StoreInvocation($0) })
     }
 
-    @Test func `an endpoint's status and a full store's alarm print as etcdctl does`() async throws
+    @Test func `endpoint status and the alarm of a full store are printed as by etcdctl`()
+      async throws
     {
       let flags = ["--quota-backend-bytes", "65536"]
       try await StoreCluster.serving(1, server: .etcd, flags: flags) { cluster in
@@ -253,7 +256,7 @@ extension Conformance {
         .replacing(/, [0-9]+, [0-9]+, memberID/, with: ", INDEXES, memberID")
     }
 
-    @Test func `watches print as etcdctl does`() async throws {
+    @Test func `watch prints the same output as etcdctl`() async throws {
       try await StoreCluster.serving(1, server: .etcd) { cluster in
         let etcdctl = try cluster.etcdctl()
         let keelson = try Program.keelson.get().with(

@@ -197,7 +197,7 @@ extension Conformance {
       }
     }
 
-    @Test func `rejects invalid requests with an error message`() async throws {
+    @Test func `rejects invalid arguments with an error message`() async throws {
       try await UpCluster.with { cluster in
         let even = try await cluster.run(["up", "--members", "2"])
         #expect(even.status == 2 && even.errors.contains("1, 3 or 5"), "\(even)")

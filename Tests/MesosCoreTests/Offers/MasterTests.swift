@@ -10,7 +10,10 @@ import Testing
 @Suite struct MasterTests {
   private var rig = MasterRig(failoverSeconds: 60)
 
-  @Test mutating func `ACCEPT keeps the offer's pod and waits until the task's pod exists`() {
+  @Test
+  mutating func
+    `ACCEPT keeps the offer's placeholder pod and responds only once the task's pod exists`()
+  {
     rig.call("ACCEPT", rig.acceptBody)
     let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])
@@ -20,7 +23,9 @@ import Testing
     #expect(rig.pods(in: "keelson-offers").isEmpty)
   }
 
-  @Test mutating func `an offer is rescinded before its pod's deadline, and is then invalid`() {
+  @Test
+  mutating func `an offer is rescinded before its placeholder pod's deadline, and is then invalid`()
+  {
     rig.runUntilIdle(after: 28)
     #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 29_000))
     #expect(rig.sentEvents("rescind").isEmpty)
@@ -44,7 +49,8 @@ import Testing
     #expect(rig.sentEvents("offers").count == offers)
   }
 
-  @Test mutating func `no offer's pod is created in the same second as a pending pod`() {
+  @Test
+  mutating func `an offer's placeholder pod is not created in the same second as a pending pod`() {
     let pod: JSONValue = [
       "metadata": [
         "name": "new", "namespace": "default", "creationTimestamp": "1970-01-01T00:00:00Z",

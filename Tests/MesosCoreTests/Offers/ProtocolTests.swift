@@ -35,7 +35,7 @@ let sampleTask: JSONValue = [
     #expect([docker.command, docker.arguments] == [[], ["/bin/ls", "ls", "-l"]])
   }
 
-  @Test func `malformed calls get a response and never use more than the offered resources`() {
+  @Test func `mutated calls get a response and never use more than the offered resources`() {
     var random = PRNG(seed: 1)
     let start = MasterRig()
     var statuses: Set<UInt16> = []

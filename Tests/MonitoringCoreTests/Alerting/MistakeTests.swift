@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test(arguments: [("group_by: [a]", "is ignored"), ("repeatInterval: soon", "default is used")])
-  func `an invalid field that selects no alerts does not disable the route`(
+  func `an invalid field that does not affect alert matching does not disable the route`(
     field: String, consequence: String
   ) throws {
     let rig = try RulerRig(receivers: receivers(route: "receiver: team, " + field))

@@ -87,7 +87,7 @@ import Testing
     #expect(rig.posts.count == count)
   }
 
-  @Test func `an Alertmanager receives a list of alerts every minute`() throws {
+  @Test func `an Alertmanager receiver is sent the firing alerts every minute`() throws {
     let rig = try RulerRig(
       receivers: RulerRig.receivers.replacing("//team", with: "//a/api/v2/alerts"))
     try rig.advance(70, load: ["a": 2])
@@ -99,7 +99,7 @@ import Testing
     #expect(throws: (any Error).self) { try SavedAlerts(Bytes(text)) }
   }
 
-  @Test func `a notification links to the monitor, even after a restart`() throws {
+  @Test func `a notification links to the monitoring server, even after a restart`() throws {
     let rig = try RulerRig(rules: "{alert: A, expr: load > 1, labels: {at: '{{ externalURL }}'}}")
     try rig.advance(1, load: ["a": 2])
     try rig.advance(0, load: [:])

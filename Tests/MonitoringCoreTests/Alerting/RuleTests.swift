@@ -4,7 +4,9 @@ import MonitoringCore
 import Testing
 
 @Suite struct `A rule` {
-  @Test func `an alert fires after its for duration and honors keep_firing_for`() throws {
+  @Test func `an alert fires once it has been pending long enough, and honors keep_firing_for`()
+    throws
+  {
     let rig = try RulerRig(rules: "{alert: Busy, expr: load > 1, for: 3s, keep_firing_for: 4s}")
     try rig.advance(3, load: ["a": 2, "b": 2])
     #expect(try rig.values(of: "ALERTS{alertstate='pending'}") == [1, 1])

@@ -9,7 +9,7 @@ import Testing
     return count
   }
 
-  @Test func `one namespace can use most of an idle monitor, but capacity remains for others`() {
+  @Test func `one namespace can use most of an unused series limit, but some remains for others`() {
     var shares = SeriesCapacityQuota(capacity: 10_000)
     let counts = ["a", "b", SeriesCapacityQuota.cluster].map { fill(&shares, for: $0) }
     #expect(counts[0] >= 8000 && counts[1] >= 1500 && counts[2] > 0)

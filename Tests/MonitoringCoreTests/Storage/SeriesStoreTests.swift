@@ -5,7 +5,9 @@ import Testing
 
 @Suite struct `The series store` {
   @Test(arguments: UInt64(0)..<5)
-  func `queries over blocks and heads match a reference list of samples`(seed: UInt64) throws {
+  func `queries over stored blocks and in-memory samples match a reference list`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     func pick<Item>(_ items: Item...) -> Item { items[random.randomBelow(items.count)] }
     let harness = try SeriesStoreHarness()

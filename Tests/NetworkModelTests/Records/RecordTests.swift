@@ -4,7 +4,7 @@ import Objects
 import Testing
 
 /// The meaning and the default of each field are from Kubernetes' API reference.
-@Suite struct `Network records` {
+@Suite struct `Records of Services, endpoints and nodes for the pod network` {
   private let web = ServiceName(namespace: "default", name: "web")
   private let file: Bytes = """
     kind: Service
@@ -186,7 +186,7 @@ import Testing
     }
   }
 
-  @Test func `an error in a table file is reported with its location`() {
+  @Test func `an error in a file of Service manifests is reported with its location`() {
     let service = "kind: Service\nmetadata: {name: a}\n"
     let cases = [
       ("a: [", "line "), ("kind: Pod\nmetadata: {name: a}", "object 1 (Pod/a): the kind must be"),
