@@ -76,7 +76,7 @@ import Testing
   }
 
   // OCI image specification, config.md, "User".
-  @Test func `an image user may have six forms, and none of them lets root bypass runAsNonRoot`()
+  @Test func `each format of an image's user is resolved, and none bypasses runAsNonRoot`()
     throws
   {
     let accounts = ImageAccounts(passwd: passwd, group: group)
@@ -112,7 +112,9 @@ import Testing
     #expect(throws: HostOperationError.self) { try SeccompProfile("{}", path: "p") }
   }
 
-  @Test func `security labels are enforced or rejected on a host with AppArmor or SELinux`() throws
+  @Test
+  func `AppArmor profiles and SELinux options are enforced or rejected, depending on the host`()
+    throws
   {
     var hostWithModules = host
     hostWithModules.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
@@ -152,7 +154,7 @@ import Testing
     #expect(document["linux"]?["rootfsPropagation"] == "rslave")
   }
 
-  @Test func `corrupted input never traps, and valid settings round-trip through their file`()
+  @Test func `corrupt input never traps, and valid process settings survive encoding and decoding`()
     throws
   {
     let context = """

@@ -126,7 +126,7 @@ import Testing
   }
 }
 
-@Suite struct `Selecting the attempt for a log request` {
+@Suite struct `Selecting the container attempt for a log request` {
   private func logInfo(_ containers: [ObservedContainerState]?) -> PodLogInfo {
     PodLogInfo(
       uid: "u", containers: ["a", "b"],

@@ -5,7 +5,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Signals for changed files` {
+@Suite struct `Signals to containers when mounted configuration changes` {
   private func signals(_ annotation: String) -> [VolumeChangeSignal] {
     let containers: JSONValue = [
       ["name": "web", "volumeMounts": [["name": "map"], ["name": "data"]]],
@@ -25,13 +25,13 @@ import Testing
       ("", []), ("HUP", ["logs HUP key", "web HUP map"]), ("web=1", ["web 1 map"]),
       ("web = USR1, HUP", ["logs HUP key", "web USR1 map"]), ("part=HUP", ["part HUP "]),
     ] as [(String, [String])])
-  func `signals are sent to containers that are named or that mount configuration`(
+  func `the annotation signals the containers it names, or all that mount configuration`(
     text: String, expected: [String]
   ) {
     #expect(signals(text).map { "\($0.container) \($0.signal) \($0.volumes.joined())" } == expected)
   }
 
-  @Test func `a change signal annotation watches volumes only if it names a known container`() {
+  @Test func `a signal-on-change annotation watches volumes only if it names a known container`() {
     var random = PRNG(seed: 1)
     let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
     for _ in 0..<500 {

@@ -63,7 +63,7 @@ import Testing
     #expect(health.isReady && health.isStarted && !health.isSettling)
   }
 
-  @Test func `after an early exit, the next attempt is ready only once it has run longer`() {
+  @Test func `a restarted container is ready only once it outlasts its previous short run`() {
     let exit = ContainerExit(
       attempt: 1, code: 1, reason: .error, startedAt: WallTime(milliseconds: 0),
       finishedAt: WallTime(milliseconds: 1200), ranMilliseconds: 1200)
@@ -75,7 +75,7 @@ import Testing
   }
 
   /// An agent restart must not make its pods unready.
-  @Test func `a container that predates the agent is ready at the first inspection`() {
+  @Test func `a container that started before the agent is ready at the first check`() {
     var health = health(ran: .seconds(600))
     inspect(&health, until: 0) { _ in .waiting }
     #expect(health.isReady)
@@ -136,7 +136,7 @@ import Testing
   }
 
   /// The previous agent's success count is lost.
-  @Test func `one successful probe makes an adopted container ready`() {
+  @Test func `one successful probe makes a container ready after an agent restart`() {
     var traits = ContainerLifecycleSettings()
     traits.readiness = probe(10, success: 2)
     traits.postStart = .exec(["true"])
@@ -149,7 +149,7 @@ import Testing
     #expect(health.isReady && !health.isFailing)
   }
 
-  @Test func `an adopted container stays ready until its probe reaches the failure threshold`() {
+  @Test func `a container stays ready across an agent restart until it reaches failureThreshold`() {
     var traits = ContainerLifecycleSettings()
     traits.readiness = probe(5)
     traits.startup = probe(10, failure: 1, delay: 700)
@@ -166,7 +166,7 @@ import Testing
   }
 
   /// A container that has just started counts as new, so an earlier status does not apply to it.
-  @Test func `a container that has just started does not restore earlier probe results`() {
+  @Test func `saved probe results are not applied to a container that has just started`() {
     var traits = ContainerLifecycleSettings()
     traits.readiness = probe(5)
     var health = health(traits, ran: .milliseconds(500))
@@ -207,7 +207,7 @@ import Testing
     #expect(health.isFailing)
   }
 
-  @Test func `a startup probe allows failureThreshold full periods for the start`() {
+  @Test func `a startup probe gives the container failureThreshold full periods to start`() {
     var traits = ContainerLifecycleSettings()
     traits.startup = probe(5, failure: 2)
     var health = health(traits)

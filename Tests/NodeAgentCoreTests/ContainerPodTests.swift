@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: [("none", ""), ("web:1", #""runtimeClassName":"process","#)])
-  func `the image none and the runtime class process select host processes`(
+  func `a pod with image 'none' or runtime class 'process' runs as host processes`(
     image: String, spec: String
   ) throws {
     var harness = harness()
@@ -166,7 +166,7 @@ import Testing
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
-  @Test func `a volume tracks its ConfigMap with a watch that is canceled with the pod`() throws {
+  @Test func `a volume is updated from its ConfigMap by a watch that ends with the pod`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings)
     #expect(try waiting(harness, "message")?.hasSuffix(#"configmap "settings" not found"#) == true)
@@ -183,7 +183,7 @@ import Testing
     #expect(harness.store.watchCount == 1)
   }
 
-  @Test func `a new pod never gets ConfigMap values that are older than the pod`() {
+  @Test func `a new pod gets a ConfigMap's current values, not those read for an earlier pod`() {
     var harness = harness()
     let container = #""image":"web:1","envFrom":[{"configMapRef":{"name":"settings"}}]"#
     for (uid, colour) in [("u1", "blue"), ("u2", "red")] {
@@ -225,7 +225,7 @@ import Testing
     #expect(harness.node.desiredState("u1")?["main"]?.attempt ?? 0 > attempt)
   }
 
-  @Test func `a resize is applied in place, deferred, or by a restart, depending on its policy`()
+  @Test func `a resize is applied in place, is deferred, or restarts the container`()
     throws
   {
     var harness = harness()

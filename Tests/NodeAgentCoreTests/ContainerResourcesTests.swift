@@ -18,7 +18,7 @@ import Testing
   }
 
   // Kubernetes: "Pod Quality of Service Classes", "Sidecar Containers", "Pod Overhead".
-  @Test func `a pod's QoS class and peak resources are derived from its containers`() throws {
+  @Test func `a pod's QoS class, requests and limits are derived from its containers`() throws {
     let amounts: JSONValue = ["cpu": "100m", "memory": "1k"]
     let (fixed, huge) = (container(nil, amounts), container(["memory": "7Ei"]))
     let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["limits": amounts]]

@@ -4,10 +4,10 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Desired volume operations` {
+@Suite struct `The queue of a node's volume operations` {
   private let now = Instant(nanoseconds: 1000)
 
-  @Test func `a new operation waits for the one in progress, whose result is dropped`() {
+  @Test func `a new operation on a volume waits for the running one and discards its result`() {
     var volumes = DesiredVolumeOperations()
     volumes.set(.create(bytes: 1), for: "v", revision: 1, now: now)
     #expect(volumes.startDueOperations(now: now).map(\.operation) == [.create(bytes: 1)])
@@ -20,7 +20,7 @@ import Testing
     #expect(volumes.nextDue == nil)
   }
 
-  @Test func `a staged volume that is no longer desired is released without a report`() {
+  @Test func `a staged volume that is no longer needed is released without a status report`() {
     var volumes = DesiredVolumeOperations()
     volumes.staged = ["left"]
     volumes.set(
@@ -33,7 +33,8 @@ import Testing
     #expect(volumes.names == ["used"])
   }
 
-  @Test func `a ready volume is checked again, and a new failure is retried soon`() throws {
+  @Test func `a ready volume is rechecked, and a different error resets the retry backoff`() throws
+  {
     var volumes = DesiredVolumeOperations()
     volumes.checkInterval = .seconds(5)
     volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)
@@ -51,7 +52,7 @@ import Testing
     #expect(delays[10] < .seconds(1))
   }
 
-  @Test func `a failed operation backs off, but one that awaits a pod restart retries at once`() {
+  @Test func `a mount change retries an operation that waits for it, but not one that failed`() {
     for (outcome, isImmediate) in [
       (VolumeOperationResult.failed("no"), false), (.awaitsRestart, true),
     ] {

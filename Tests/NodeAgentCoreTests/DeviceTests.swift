@@ -62,7 +62,8 @@ import Testing
     return specs
   }
 
-  @Test func `a generated CDI file replaces a static one, and shared edits apply once`() throws {
+  @Test func `a generated CDI spec overrides a static one, and spec-wide edits apply once`() throws
+  {
     let specs = specs([("/etc/cdi", "{env: [A=static]}"), ("/var/run/cdi", "{env: [A=generated]}")])
     let edits = try specs.containerEdits(for: ["v.com/gpu=0", "v.com/gpu=all"])
     #expect(edits.environment == ["ALL=1", "A=generated"])

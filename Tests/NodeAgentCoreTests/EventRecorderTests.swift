@@ -43,7 +43,7 @@ extension APICall {
   fileprivate subscript(name: String) -> JSONValue? { (try? JSONValue(parsing: body))?[name] }
 }
 
-@Suite struct `A node's calls to API servers` {
+@Suite struct `Event writes and token requests of a node` {
   @Test func `events are written in order after a delay, and repeated ones are counted`() throws {
     var fixture = RecorderFixture()
     for reason in ["Pulled", "Unhealthy", "Unhealthy"] { fixture.record(reason) }
@@ -85,7 +85,7 @@ extension APICall {
     }
   }
 
-  @Test func `a repeated event is rate-limited, keeps its count, and blocks no other reason`() {
+  @Test func `a repeated event is rate-limited but counted, and other events are not delayed`() {
     var fixture = RecorderFixture()
     var writes = 0
     for _ in 0..<100 {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Expansion of a pod's fields` {
+@Suite struct `Limits on variable expansion in a pod` {
   private static let large = String(repeating: "x", count: 100_000)
   private static let variable = #""env":[{"name":"A","value":"\#(large)"}]"#
 

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `A hollow container` {
+@Suite struct `A simulated container on a hollow node` {
   private func exitAnnotations(after time: JSONValue, code: JSONValue = "0") -> [(
     String, JSONValue
   )] {

@@ -5,11 +5,12 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Protection of the host` {
+@Suite struct `Host resource reservations, runtimes and security modules` {
   private let host = HostInfo(hostName: "h", processors: 16, memoryKibibytes: 32 << 20)
 
   // The example in Kubernetes' "Reserve Compute Resources for System Daemons".
-  @Test func `reservations add up, and the eviction threshold lowers only allocatable`() {
+  @Test
+  func `reservations add up, and the eviction threshold lowers allocatable but no cgroup limit`() {
     var resources = NodeResourceSettings()
     let amounts: [(NodeResourceSettings.Resource, String)] = [
       (.cpu, "1"), (.memory, "2Gi"), (.cpu, "500m"), (.memory, "1Gi"), (.pid, "1000"),
@@ -26,7 +27,7 @@ import Testing
       ])
   }
 
-  @Test func `a memory reservation above the capacity does not limit running pods`() {
+  @Test func `a memory reservation above the capacity sets no cgroup memory limit for pods`() {
     var resources = NodeResourceSettings()
     #expect(
       [resources.addReservation(.memory, "8Ei"), resources.addReservation(.memory, "8Ei")] == [
@@ -37,7 +38,9 @@ import Testing
     #expect(resources.allocatable(on: host, eviction: EvictionSettings()).memoryKibibytes == 0)
   }
 
-  @Test func `crun is the default without runc, but never replaces a chosen default`() throws {
+  @Test func `crun is the default runtime if runc is missing, unless a default is configured`()
+    throws
+  {
     var handlers = RuntimeHandlers.wellKnown
     #expect(
       try handlers.resolvingInstalledHandlers { _ in true }.runtimeExecutable(of: "") == "runc")

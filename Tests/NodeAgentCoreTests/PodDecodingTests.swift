@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Decoding a desired pod` {
+@Suite struct `Decoding the pods that are assigned to a node` {
   /// A Pod as `kubectl get -o json` shows it, shortened.
   private let object = """
     {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"shop","uid":"u1",
@@ -209,7 +209,7 @@ import Testing
     #expect(try StoredPodSpec(decoding: Bytes(specText)) == desired)
   }
 
-  @Test func `a file of another format is rejected with the expected format's name`() {
+  @Test func `a file in another format is rejected with an error that names the expected format`() {
     #expect(throws: PodFileError.otherFormat(expected: "keelson.pod-orders/1")) {
       try DesiredPodState(decoding: Bytes(observedStateText))
     }

@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 /// The node's part of connection draining: it waits for the requested time, by its own clock.
-@Suite struct `Draining a deleted pod` {
+@Suite struct `Connection draining for a deleted pod` {
   private let deleted: [(String, JSONValue)] = [("deletionTimestamp", "2026-01-01T00:00:00Z")]
 
   private func draining(grace: Int64 = 30) -> NodeHarness {
@@ -18,7 +18,9 @@ import Testing
   }
 
   @Test(arguments: [(30, 5), (1, 1)])
-  func `the pod keeps its full grace period after a bounded drain`(grace: Int64, wait: Int64) {
+  func `a pod waits a limited time for connection draining, then gets its full grace period`(
+    grace: Int64, wait: Int64
+  ) {
     var harness = draining(grace: grace)
     harness.advance(.milliseconds(wait * 1000 - 10))
     // Another write of the same pod must not restart the drain.
@@ -29,7 +31,7 @@ import Testing
     #expect(harness.stopGraceMilliseconds("u1") == grace * 1000)
   }
 
-  @Test func `the pod stops immediately when its drain is ended or it is force-deleted`() {
+  @Test func `a pod stops immediately when draining ends early or the pod is force-deleted`() {
     var (released, forced) = (draining(), draining())
     released.putPod("u1", metadata: deleted)
     #expect(released.stopGraceMilliseconds("u1") == 30_000)
@@ -38,7 +40,7 @@ import Testing
     #expect(forced.running("u1") == 0)
   }
 
-  @Test func `the drain continues after an agent restart, and is still bounded`() {
+  @Test func `draining continues after an agent restart, and still has a time limit`() {
     var harness = draining()
     harness.killAgent()
     harness.start()

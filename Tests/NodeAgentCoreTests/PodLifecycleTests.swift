@@ -283,7 +283,7 @@ import Testing
     #expect(Set(simulation.drainActions()) == ["pre-stop s", "stop main 30", "stop other 30"])
   }
 
-  @Test func `no hook runs before the grace period begins`() {
+  @Test func `a preStop hook does not run before the grace period begins`() {
     var simulation = Simulation(pod())
     simulation.runUntilIdle()
     _ = simulation.drainActions()
@@ -308,7 +308,9 @@ import Testing
   }
 
   @Test(arguments: [0, 143])
-  func `an init container that is replaced has neither succeeded nor failed`(code: Int32) {
+  func `an init container stopped for a spec change is restarted, whatever its exit code`(
+    code: Int32
+  ) {
     var pod = pod(.never, initial: ["a"])
     var simulation = Simulation(pod)
     pod.initContainers[0].arguments = ["other"]

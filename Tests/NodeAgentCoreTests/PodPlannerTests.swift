@@ -3,7 +3,7 @@ import NodeAgentCore
 import Testing
 
 /// Compares the plans for given views with the expected effects.
-@Suite struct `Planning one pod` {
+@Suite struct `The planner that decides the node agent's actions for one pod` {
   private let planner = PodPlanner()
   private let now = Instant(nanoseconds: 1_000_000_000_000)
   private let shell = ContainerSpec(name: "main", arguments: ["/bin/sleep", "60"])
@@ -56,12 +56,13 @@ import Testing
     DesiredContainerState.StopRequest(graceMilliseconds: milliseconds, generation: generation)
   }
 
-  @Test func `a new pod gets its first desired state, then a supervisor`() {
+  @Test func `a new pod's desired state is saved before its supervisor is started`() {
     let view = PodPlanner.PlanInput(intent: .run(pod()))
     #expect(planner.plan(view, now: now) == [.saveDesiredState(desiredState()), .startSupervisor])
   }
 
-  @Test func `a pod with a saved desired state and no supervisor only needs a supervisor`() {
+  @Test func `a supervisor is started for a pod that has a saved desired state but no supervisor`()
+  {
     let view = PodPlanner.PlanInput(intent: .run(pod()), desiredState: desiredState())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
@@ -73,7 +74,7 @@ import Testing
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
-  @Test func `a running container that lost its supervisor gets a new one and is not restarted`() {
+  @Test func `a lost supervisor is replaced without restarting its running container`() {
     let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(), observedState: running())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
@@ -181,7 +182,7 @@ import Testing
     #expect(planner.plan(again, now: now).isEmpty)
   }
 
-  @Test func `a shorter grace period overrides a stop, and a longer one does not extend it`() {
+  @Test func `the grace period of a stopping pod can be shortened but not extended`() {
     let stopping = desiredState(stop: stop(7000, 2), generation: 2)
     func plan(grace: Int) -> [PodPlanner.Effect] {
       let view = PodPlanner.PlanInput(
@@ -208,7 +209,8 @@ import Testing
     #expect(planner.plan(view, now: now) == [.removePod])
   }
 
-  @Test func `a pod that is deleted during its start waits for the supervisor's result`() {
+  @Test func `a pod deleted while starting is removed only after its supervisor confirms the stop`()
+  {
     let stopping = desiredState(stop: stop(30_000, 2), generation: 2)
     var view = PodPlanner.PlanInput(
       intent: .remove(graceSeconds: 30), desiredState: desiredState(), isSupervised: true)
@@ -225,7 +227,7 @@ import Testing
     #expect(planner.plan(view, now: now) == [.removePod])
   }
 
-  @Test func `a deleted pod that never had a desired state is removed immediately`() {
+  @Test func `a deleted pod whose desired state was never saved is removed immediately`() {
     #expect(planner.plan(.init(intent: .remove(graceSeconds: 30)), now: now) == [.removePod])
   }
 

@@ -84,7 +84,7 @@ import Testing
     (.onFailure, 0, .succeeded), (.onFailure, 137, .running), (.always, 0, .running),
     (.always, 137, .running),
   ])
-  func `the restart policy decides the phase after the desired state was lost`(
+  func `the restart policy decides the phase if the saved desired state is lost`(
     policy: Pod.RestartPolicy, code: Int32, phase: PodStatus.Phase
   ) {
     let lost = DesiredPodState(generation: 2, containers: [])

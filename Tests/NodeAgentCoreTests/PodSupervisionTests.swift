@@ -100,7 +100,7 @@ import Testing
     #expect(effects == [.save, .unpause(name: "main"), .unpause(name: "second")])
   }
 
-  @Test func `a repeated desired state has no effect`() {
+  @Test func `receiving the same desired state again has no effect`() {
     var supervision = started()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1))).isEmpty)
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
@@ -118,7 +118,7 @@ import Testing
       ])
   }
 
-  @Test func `an exit is cleaned up and saved, and the previous exit is kept`() throws {
+  @Test func `an exited container is cleaned up, and its last two exits are saved`() throws {
     var supervision = started()
     #expect(
       step(&supervision, .exited(name: "main", .init(code: 3)), at: 4)
@@ -153,7 +153,7 @@ import Testing
     #expect(step(&supervision, .tick, at: 16).isEmpty)
   }
 
-  @Test func `a zero grace period kills immediately, and a shorter one moves the kill forward`() {
+  @Test func `a zero grace period kills immediately, and a shortened one kills earlier`() {
     var supervision = started()
     #expect(
       step(&supervision, .desiredStateChanged(desiredState(2, stop: 0)), at: 10)
@@ -292,7 +292,7 @@ import Testing
     #expect(supervision.observedState["main"]?.resizeFailure == nil)
   }
 
-  @Test func `if supervisors crash after any effect, each attempt runs once and leaks nothing`() {
+  @Test func `each container attempt runs once and leaks nothing, whenever a supervisor crashes`() {
     var settings = HollowRuntime.Settings()
     (settings.supervisorLosses, settings.unobservedExits) = (
       Probability(1, in: 4), Probability(1, in: 2)

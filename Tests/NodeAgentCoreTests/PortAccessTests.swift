@@ -27,7 +27,9 @@ import Testing
     return try JSONValue(parsing: review.call.body)["spec"]
   }
 
-  @Test func `the token's user is reviewed for each permission in order`() throws {
+  @Test func `a token is authenticated, then its user is checked for each permission in order`()
+    throws
+  {
     var check = RequestAccessCheck(
       authorization: "bearer abc", node: "n1", permissions: permissions)
     let user: JSONValue = ["username": "ada", "uid": "7", "groups": ["dev"], "extra": ["k": ["v"]]]
@@ -81,7 +83,7 @@ import Testing
     }
   }
 
-  @Test func `a cached result expires after the lifetime of its kind`() {
+  @Test func `cached authentications, approvals and denials each have their own lifetime`() {
     var cache = AccessReviewCache(AccessReviewCache.Lifetimes())
     let start = Instant(nanoseconds: 0)
     let rows: [(NodeAccessReview.Result.Kind, Int)] = [
@@ -94,7 +96,7 @@ import Testing
     }
   }
 
-  @Test func `the cache is bounded, and denials displace no other result`() {
+  @Test func `the review cache is bounded, and denials do not evict allowed results`() {
     var cache = AccessReviewCache(AccessReviewCache.Lifetimes())
     let (now, count) = (Instant(nanoseconds: 0), AccessReviewCache.countMax + 20)
     cache.add(NodeAccessReview.Result(kind: .allowed), for: "good", at: now)

@@ -68,7 +68,8 @@ import Testing
     ]
   }
 
-  @Test func `pods are evicted by exceeded requests, then by priority, then by usage`() {
+  @Test func `pods that exceed their requests are evicted first, then by priority, then by usage`()
+  {
     let rows: [(uid: String, priority: Int64, request: Int64, use: Int64)] = [
       ("a", -5, 900, 800), ("b", 9, 0, 700), ("c", 0, 500, 600), ("d", 0, 10, 200),
       ("e", 2_000_000_000, 0, 999), ("f", 1, 5, 5),

@@ -19,7 +19,7 @@ import Testing
     return tracker.state
   }
 
-  @Test func `a Node is registered again after a restore, but not after a deletion`() {
+  @Test func `a Node that a store restore removed is registered again, but a deleted one is not`() {
     #expect(state(from: .unregistered, listing: "/network/nodes/n10") == .unregistered)
     #expect(state(from: .unregistered, listing: "/network/nodes/n1") == .registered)
     #expect(state(from: .registered) == .unregistered)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `The report queue` {
+@Suite struct `The queue of a node's status writes` {
   private let key: Bytes = "/nodes/n1/actual/pods/u1"
   private let now = Instant(nanoseconds: 1_000_000_000)
 
@@ -39,7 +39,7 @@ import Testing
     #expect(queue.startNextWrite(now: now) == .init(key: key, value: "2", modRevision: 7))
   }
 
-  @Test func `a report waits until it is due, and a more urgent one moves it forward`() {
+  @Test func `a report is written when it is due, or earlier if an urgent one replaces it`() {
     var queue = StatusReportQueue()
     let later = now + .seconds(1)
     queue.setDesiredValue("begins", at: key, by: later)
@@ -49,7 +49,8 @@ import Testing
     #expect(queue.startNextWrite(now: now)?.value == "runs")
   }
 
-  @Test func `after listing the store, unchanged statuses are kept and stale keys are deleted`() {
+  @Test func `after listing the store, unchanged statuses are skipped and stale keys are deleted`()
+  {
     var queue = StatusReportQueue()
     queue.setDesiredValue("1", at: key, by: now)
     queue.setDesiredValue("n", at: "/nodes/n1/actual/node", by: now)
@@ -65,7 +66,9 @@ import Testing
   }
 
   /// Otherwise a write whose outcome is unknown could replace its successor.
-  @Test func `after an unknown outcome, the next write compares the last known revision`() throws {
+  @Test func `a write after one with an unknown outcome is conditional on the last known revision`()
+    throws
+  {
     var queue = StatusReportQueue()
     queue.replaceStoredValues([stored(key, "0", 4)], now: now)
     queue.setDesiredValue("1", at: key, by: now)
@@ -81,7 +84,8 @@ import Testing
 
   /// Otherwise, if the pod is removed before the write is retried, the key that the lost write
   /// created would stay forever.
-  @Test func `a key with an unknown write outcome is checked before it counts as deleted`() throws {
+  @Test func `a key whose creation had an unknown outcome is still deleted from the store`() throws
+  {
     var queue = StatusReportQueue()
     queue.replaceStoredValues([], now: now)
     queue.setDesiredValue("1", at: key, by: now)

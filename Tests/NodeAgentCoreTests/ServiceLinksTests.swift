@@ -6,7 +6,7 @@ import Testing
 
 @testable import NodeAgentCore
 
-@Suite struct `Service links with a wildcard` {
+@Suite struct `Service environment variables that the node agent looks up` {
   private var harness = NodeHarness {
     $0.agent.isHollow = false
     $0.agent.runtime = .containers
@@ -44,7 +44,8 @@ import Testing
 
   private let before = ["DB_SERVICE_HOST=10.96.0.7", "KUBERNETES_SERVICE_HOST=10.96.0.1"]
 
-  @Test mutating func `a pod gets the Services that its namespace has when it arrives`() {
+  @Test mutating func `a pod gets variables for the Services that exist when it reaches the node`()
+  {
     harness.start()
     let idleWatches = harness.store.watchCount
     service("db", ["clusterIP": "10.96.0.7"])

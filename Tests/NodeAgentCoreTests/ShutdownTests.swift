@@ -43,7 +43,9 @@ import Testing
     }
   }
 
-  @Test func `pods also stop without the store, and are reported after the reboot`() throws {
+  @Test func `pods stop even if the store is unreachable, and are reported after the reboot`()
+    throws
+  {
     var harness = shuttingDown()
     harness.isPartitioned = true
     harness.advance(.seconds(11))

@@ -20,7 +20,9 @@ import Testing
     }
   }
 
-  @Test func `a static pod runs without the store, and stays although the store lacks it`() throws {
+  @Test func `a static pod runs while the store is unreachable, and is kept after reconnecting`()
+    throws
+  {
     var harness = NodeHarness()
     harness.isPartitioned = true
     harness.start()

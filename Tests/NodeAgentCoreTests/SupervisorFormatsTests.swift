@@ -55,7 +55,8 @@ import Testing
   }
 
   /// Otherwise it would run a container's `arguments` on the host.
-  @Test func `a supervisor of the first release cannot read a container's desired state`() {
+  @Test func `the desired state omits the arguments key that first-release supervisors would run`()
+  {
     #expect(!desiredState.encoded.text.contains("\"arguments\""))
   }
 

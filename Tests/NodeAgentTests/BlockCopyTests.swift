@@ -3,7 +3,7 @@ import Testing
 
 @testable import NodeAgent
 
-@Suite struct `The blocks of a volume copy` {
+@Suite struct `The set of blocks to copy from a volume` {
   private static let block = BlockSet.blockBytes
 
   private func randomRanges(_ random: inout PRNG, size: UInt64) -> [Range<UInt64>] {

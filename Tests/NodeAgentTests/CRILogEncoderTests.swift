@@ -7,7 +7,7 @@ import Testing
   private let time = WallTime(milliseconds: 0)
   private let stamp = "1970-01-01T00:00:00.000000000Z"
 
-  @Test func `complete lines are written in full, and an unterminated rest as a partial line`() {
+  @Test func `complete lines are tagged as full, and trailing text without a newline as partial`() {
     var log = CRILogEncoder(.output)
     var output = ByteBuffer()
     log.append("one\ntw", time: time, into: &output)

@@ -4,7 +4,7 @@ import Testing
 
 /// The expected values are what Go's types serialize for an empty object, as `kubectl create
 /// --dry-run=client -o json` shows.
-@Suite struct `Always serialized fields` {
+@Suite struct `Fields that Go serializes even when they are empty` {
   private func completed(_ object: JSONValue, _ kind: Kind) -> JSONValue {
     var object = object.object ?? JSONObject()
     AlwaysSerializedFields.kubernetes.addMissingFields(&object, of: kind)

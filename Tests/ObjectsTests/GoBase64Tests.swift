@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct `Validating Base64 as Go does` {
   /// Go skips line breaks, and a text that contains one is checked byte by byte.
-  @Test func `a leading line break only moves the invalid offset`() {
+  @Test func `a leading line break only shifts the offset of the first invalid byte`() {
     var random = PRNG(seed: 1)
     let (digits, others) = (Array("AZaz09+/".utf8), Array("====*,.:@[`{".utf8))
     var validCount = 0

@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: 1...UInt64(4))
-  func `valid objects of every kind are converted to the bytes of the encoder`(seed: UInt64) throws
+  func `valid objects of every kind give the same bytes as with MessageEncoder`(seed: UInt64) throws
   {
     var generator = ObjectGenerator(random: PRNG(seed: seed), invalidOneIn: nil)
     for index in Self.kinds {
@@ -29,7 +29,9 @@ import Testing
   }
 
   @Test(arguments: 1...UInt64(4))
-  func `unusual and invalid objects give the result of the encoder`(seed: UInt64) throws {
+  func `unusual and invalid objects give the same result as with MessageEncoder`(seed: UInt64)
+    throws
+  {
     var generator = ObjectGenerator(random: PRNG(seed: seed), invalidOneIn: 40)
     var rejectedCount = 0
     for index in Self.kinds {

@@ -74,7 +74,9 @@ import Testing
     #expect(try ProtobufObject.decode(try ProtobufObject.encode(object)) == object)
   }
 
-  @Test func `every special form survives a round trip`() throws {
+  @Test func `quantities, IntOrString values, times and managed fields survive a round trip`()
+    throws
+  {
     let text = """
       {"kind":"Pod","apiVersion":"v1","metadata":{"name":"a","labels":{"x":"y"},
        "creationTimestamp":"2026-11-22T01:02:03Z","managedFields":[{"manager":"m",

@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func `a field has its own description, the default one for its name, or none`() {
+  @Test func `a field without a description gets the default one for its name, if any`() {
     let descriptions = SchemaDescriptions.kubernetes
     #expect(
       descriptions.fieldDescription("strategy", of: "apps.v1.DeploymentSpec")

@@ -40,7 +40,7 @@ import Testing
     #expect(container.field("nam") == nil && container.field("namee") == nil)
   }
 
-  @Test func `patch strategies, formats and special forms are parsed`() throws {
+  @Test func `patch strategies, formats and special types such as Quantity are parsed`() throws {
     let pod = try #require(schema.type("core.v1.PodSpec"))
     let volumes = try #require(pod.field("volumes"))
     #expect(volumes.patch.merges && volumes.patch.retainsKeys && volumes.mergeKey == "name")

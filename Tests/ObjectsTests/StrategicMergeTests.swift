@@ -160,7 +160,7 @@ import Testing
           """#)))
   }
 
-  @Test func `switching a union to another field removes the union's previous field`() throws {
+  @Test func `changing a union such as strategy removes its old fields with $retainKeys`() throws {
     let patch = ThreeWayMerge.makePatch(
       original: try object(#"{"strategy":{"type":"RollingUpdate"}}"#),
       modified: try object(#"{"strategy":{"type":"Recreate"}}"#),

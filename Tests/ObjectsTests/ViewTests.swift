@@ -3,7 +3,7 @@ import JSON
 import Objects
 import Testing
 
-@Suite struct `A typed view` {
+@Suite struct `A typed view of a JSON object` {
   @Test func `writing a field keeps unknown fields at every level`() {
     var pod = CoreV1.Pod(value: ["a": 1, "spec": ["b": 2, "containers": [["name": "c", "d": 3]]]])
     pod.spec.nodeName = "n1"

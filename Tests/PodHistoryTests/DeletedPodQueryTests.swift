@@ -49,7 +49,7 @@ import Testing
     #expect(list.isTruncated && list.unreachableNodes == ["n3", "n4"])
   }
 
-  @Test func `pods from an earlier or unknown namespace are dropped from an agent's response`()
+  @Test func `an agent's pods are omitted if their namespace UID is different or unknown`()
     throws
   {
     var original = try query([:])

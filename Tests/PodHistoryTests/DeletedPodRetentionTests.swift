@@ -18,7 +18,9 @@ import Testing
   }
 
   @Test(arguments: 1...5 as ClosedRange<UInt64>)
-  func `the size limit is enforced by evicting from the namespaces that use the most`(seed: UInt64)
+  func `the size limit is enforced by removing pods of the namespaces that use the most`(
+    seed: UInt64
+  )
     throws
   {
     let capacity = 100 * DeletedPodRetention.fileBytesMin
@@ -39,7 +41,7 @@ import Testing
     #expect(retained.keys.contains { $0.namespace == "quiet" })
   }
 
-  @Test func `a namespace that contains a path gets no file name`() {
+  @Test func `no file name is created for a pod whose namespace contains a path`() {
     #expect(DeletedPodFileName(of: pod(in: "../up")) == nil)
   }
 }

@@ -41,7 +41,7 @@ import Testing
     #expect(pod.workload == workload)
   }
 
-  @Test func `only the stored events that the pod lacks are added`() {
+  @Test func `merging events into a deleted pod adds only those that it lacks`() {
     var pod = pod()
     pod.mergeEvents([event("BackOff", "again"), event("Scheduled", at: -9)])
     #expect(pod.events.map(\.reason) == ["Scheduled", "BackOff"])

@@ -199,7 +199,7 @@ import Testing
 
   /// etcd raft calls this the append ABA race: the completion of an old disk write must not count
   /// for identical entries that were appended again later and are not yet durable.
-  @Test func `the completion of an old disk write does not count for rewritten entries`() {
+  @Test func `a completed disk write does not mark entries as durable if they were overwritten`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     func append(_ term: UInt64, _ entryTerm: UInt64, _ from: UInt64) -> RaftEvent {
       let entry = Entry(

@@ -3,7 +3,7 @@ import Testing
 
 @testable import ReconcilerRuntimeCore
 
-@Suite struct `Certificate roles of an earlier version` {
+@Suite struct `Upgrading the roles granted to client certificates` {
   private func role(_ name: String, _ keys: String...) -> JSONValue {
     ["name": .string(name), "permissions": .array(keys.map { ["key": .string($0)] })]
   }
@@ -16,7 +16,7 @@ import Testing
       previousDefaults: [role("manager", "/a/", "/b/"), role("node", "/n/")])
   }
 
-  @Test func `unmodified roles are replaced with those of this version`() {
+  @Test func `unmodified default roles are replaced with the new defaults`() {
     #expect(merge.mergedRoles(replacing: merge.previousDefaults) == merge.defaults)
   }
 

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerRuntimeCore
 import Testing
 
-@Suite struct `A cold standby` {
+@Suite struct `A cold standby, which caches no objects until it leads` {
   private func start(on stage: ComponentHarness) -> Process {
     let leaderless = PodCountReconciler(name: "leaderless", electsLeader: false, prefix: "free")
     return stage.start([PodCountReconciler(prefix: "n"), leaderless]) { $0.isColdStandby = true }
@@ -14,7 +14,7 @@ import Testing
     process.component.status.informers.first { $0.collection == .nodes }?.objects
   }
 
-  @Test func `a cold standby is ready and watches only the elections`() {
+  @Test func `a cold standby reports ready and watches only the election keys`() {
     let stage = ComponentHarness()
     let (leader, standby) = (start(on: stage), start(on: stage))
     stage.setDesiredCount(2)

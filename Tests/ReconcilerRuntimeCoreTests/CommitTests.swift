@@ -40,8 +40,8 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
   view[.desiredPod(node: "n1", uid: uid)] != nil
 }
 
-@Suite struct `Commits` {
-  @Test func `the steps of a sequential plan are committed one at a time`() {
+@Suite struct `Committing a reconciler's planned writes` {
+  @Test func `the writes of a sequential plan are committed one at a time`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
       exists("c", view) ? .nothing : ReconcilePlan([put("a"), put("b"), put("c")])
@@ -58,7 +58,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(process.heldCalls.isEmpty)
   }
 
-  @Test func `independent steps of a plan are committed concurrently, up to the limit`() {
+  @Test func `independent writes of a plan are committed concurrently, up to the limit`() {
     let stage = ComponentHarness()
     let names = (0..<10).map { "p\($0)" }
     let reconciler = ScriptedReconciler { view in
@@ -92,7 +92,8 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.createdPodCount == 6)
   }
 
-  @Test func `a failed guard drops the remaining steps and requeues the key with backoff`() {
+  @Test func `a failed precondition drops the remaining writes and requeues the key with backoff`()
+  {
     let stage = ComponentHarness()
     // The guard always fails, because the key that must be absent exists.
     stage.setDesiredCount(1)
@@ -192,7 +193,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(reconciler.reconcileCount == countBefore + 3)
   }
 
-  @Test func `a plan that awaits a revision is recomputed once all collections reach it`() {
+  @Test func `a plan that waits for a revision is recomputed once all watches reach it`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(1)
     var reached: [Int64] = []
@@ -211,7 +212,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(reached.dropLast().last.map { $0 < stage.store.revision } == true)
   }
 
-  @Test func `an Event is committed with its change, under a shared lease of one hour`() {
+  @Test func `an Event is committed with the change it describes, under a shared one-hour lease`() {
     let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     stage.store.put(.object(ObjectKey(.node, name: "n1")), node("n1"))

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerRuntimeCore
 import Testing
 
-@Suite struct `A component` {
+@Suite struct `A control plane component that runs reconcilers` {
   @Test func `a component lists objects, becomes the leader, plans and commits`() {
     let stage = ComponentHarness()
     stage.setDesiredCount(3)
@@ -34,7 +34,7 @@ import Testing
     #expect(stage.store.revision == revision)
   }
 
-  @Test func `a component requests the tick again if it fires early`() {
+  @Test func `a component schedules its timer again if the timer fires early`() {
     var component = ControlComponent(
       ControlComponent.Configuration(identity: "p", reconcilers: [], entropy: 1))
     var effects: [ControlComponent.Effect] = []

@@ -7,7 +7,7 @@ import Testing
 
 /// Tests a minimal cluster under faults. Every created object has a new name, so each bug leaves a
 /// surplus object.
-@Suite struct `A component under faults` {
+@Suite struct `A control plane component under faults` {
   /// Kills the process after each of its writes in turn. Another process then takes over.
   @Test(arguments: [ReconcilePlan.StepOrder.sequential, .independent])
   func `if a process is killed after any write, the next one reaches the desired state`(
@@ -97,7 +97,7 @@ import Testing
   /// In these seeded runs, leaders crash or pause beyond their lease and resume, requests and
   /// responses are lost, delayed Txns arrive late, and the history is compacted. At every revision
   /// there are at most the desired number of pods, and no Txn from a non-leader is applied.
-  @Test func `the writes of two components never interleave in seeded scenarios`() {
+  @Test func `the writes of two components never interleave under random faults`() {
     for seed in 0..<60 {
       var scenario = ComponentFaultScenario(seed: UInt64(seed))
       scenario.run()
@@ -107,13 +107,13 @@ import Testing
 }
 
 #if PLANTED_BUGS
-  @Suite struct `Planted bugs in a component` {
+  @Suite struct `Deliberately injected bugs in a control plane component` {
     /// The bugs that this small setup can expose. The others need the pods and nodes of the
     /// simulator.
     @Test(arguments: [
       PlantedBug.noFence, .fenceWithoutRange, .planBeforeOwnCommit, .staleAfterWinning,
     ])
-    func `the seeded scenarios detect each planted bug`(bug: PlantedBug) {
+    func `the random fault scenarios detect each injected bug`(bug: PlantedBug) {
       let seed = (0..<200).first { seed in
         var scenario = ComponentFaultScenario(seed: UInt64(seed)) { $0.plantedBug = bug }
         scenario.run()

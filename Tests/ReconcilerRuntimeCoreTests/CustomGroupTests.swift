@@ -9,7 +9,7 @@ import Registry
 import Testing
 
 /// Tests the controller manager's reconcilers with kinds that are defined while they run.
-@Suite struct `A component and custom kinds` {
+@Suite struct `Custom resources in a control plane component` {
   private let stage = ComponentHarness()
   private let process: Process
 
@@ -95,7 +95,7 @@ import Testing
       ])
   }
 
-  @Test func `the older of two conflicting definitions is established; the other replaces it`()
+  @Test func `of two conflicting CRDs, the newer is established only after the older is deleted`()
     throws
   {
     define("widgets")
@@ -113,8 +113,7 @@ import Testing
     #expect(get("apiservices/v1.e.example") == nil)
   }
 
-  @Test func `a definition is ignored if its group could collide with another kind's keys`() throws
-  {
+  @Test func `a CRD is ignored if its group could collide with another kind's store keys`() throws {
     define("default", group: "configmaps")
     object("configmaps/default/kept")
     stage.settle()
@@ -140,7 +139,7 @@ import Testing
     #expect(get("e.example/widgets/default/bottom") == nil)
   }
 
-  @Test func `deleting a definition deletes its objects and waits for finalizers and dependents`()
+  @Test func `deleting a CRD deletes its objects and waits for finalizers and dependents`()
     throws
   {
     define("widgets")
@@ -159,7 +158,9 @@ import Testing
     #expect(get("configmaps/default/owned") == nil)
   }
 
-  @Test func `a namespace is not finalized before the objects of a new group are listed`() throws {
+  @Test func `a namespace is not finalized before the objects of a new API group are listed`()
+    throws
+  {
     put(
       "namespaces/a",
       [
@@ -199,7 +200,8 @@ import Testing
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "0"])
   }
 
-  @Test func `the watch of a deleted group is canceled, and a new group is watched`() throws {
+  @Test func `the watch of a deleted API group is canceled, and a new API group is watched`() throws
+  {
     let before = process.watchCount
     for group in ["a.example", "b.example", "a.example"] {
       define("widgets", group: group)

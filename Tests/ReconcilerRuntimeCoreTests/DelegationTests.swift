@@ -7,7 +7,7 @@ import ReconcilerRuntimeCore
 import Registry
 import Testing
 
-@Suite struct `Steps that require admission by webhooks and policies` {
+@Suite struct `Reconciler writes that require admission by webhooks and policies` {
   private let stage = ComponentHarness()
   private static let nodeKey = StoreKey.object(ObjectKey(.node, name: "made"))
   private static let extraKey = StoreKey.desiredPod(node: "n1", uid: "beside")

@@ -197,7 +197,7 @@ extension Process {
 
 @Suite struct `A commit with an unknown outcome` {
   @Test(arguments: [true, false])
-  func `a leader resigns if a commit times out, and creates nothing twice`(wasApplied: Bool) {
+  func `a leader resigns if a commit times out, and creates no object twice`(wasApplied: Bool) {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -258,7 +258,7 @@ extension Process {
     #expect(stage.createdPodCount == 1)
   }
 
-  @Test func `without leader election, the work key is simply retried`() {
+  @Test func `a reconciler without leader election retries after a lost commit`() {
     let stage = ComponentHarness()
     let process = stage.start([PodCountReconciler(electsLeader: false)])
     stage.advance(.seconds(1))
@@ -276,7 +276,7 @@ extension Process {
 }
 
 @Suite struct `Reconcilers without leader election` {
-  @Test func `a standby waits longer after a race with a slow leader`() {
+  @Test func `a standby delays its work for longer after a write conflict with a slow leader`() {
     let stage = ComponentHarness()
     let reconcilers: [any Reconciler] = [
       PodCountReconciler(name: "led", prefix: "other"),
@@ -304,7 +304,7 @@ extension Process {
     #expect(stage.pods().count == 2)
   }
 
-  @Test func `the leader of another election acts first, and a standby finds the work done`() {
+  @Test func `a process that leads another election acts first, so a standby has nothing to do`() {
     let stage = ComponentHarness()
     let reconcilers: [any Reconciler] = [
       PodCountReconciler(name: "led", prefix: "other"),
@@ -328,7 +328,7 @@ extension Process {
   }
 }
 
-@Suite struct `Freshness` {
+@Suite struct `Waiting for up-to-date caches before reconciling` {
   @Test func `a new leader plans nothing until it has observed the old leader's writes`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
@@ -348,7 +348,7 @@ extension Process {
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `a new leader requests progress once for an idle collection and then acts`() {
+  @Test func `a new leader requests watch progress once for each idle watch, and then acts`() {
     let stage = ComponentHarness()
     let process = stage.start()
     // No informer watches these keys, so the store is ahead of every watch.
@@ -378,7 +378,7 @@ extension Process {
     #expect(stage.createdPodCount == 3)
   }
 
-  @Test func `an update that arrives before the next progress request ends the wait`() {
+  @Test func `a watch event ends a new leader's wait without another progress request`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))

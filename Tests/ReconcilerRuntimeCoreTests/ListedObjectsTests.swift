@@ -60,7 +60,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
 }
 
 @Suite struct `Decoding the store's keys` {
-  @Test func `objects, reports and keys without content are decoded`() throws {
+  @Test func `API objects, node keys and keys whose values are ignored are decoded`() throws {
     let pod = try StoredObject(
       decoding: KeyValue(
         key: "/registry/pods/default/web", createRevision: 4, modRevision: 9,

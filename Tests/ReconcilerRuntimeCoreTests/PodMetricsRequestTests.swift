@@ -30,7 +30,7 @@ private struct UsageRequester: Reconciler {
   }
 }
 
-@Suite struct `Plans that request usage` {
+@Suite struct `Reconcilers that request pod metrics` {
   private let harness = ComponentHarness()
   private let process: Process
 
@@ -46,7 +46,7 @@ private struct UsageRequester: Reconciler {
     harness.settle()
   }
 
-  @Test func `each usage response is delivered once, with the state of the previous plan`() {
+  @Test func `each metrics response is delivered once, with the reconciler's saved state`() {
     harness.setDesiredCount(1)
     harness.settle()
     #expect(process.tickets.count == 1)
@@ -56,7 +56,7 @@ private struct UsageRequester: Reconciler {
     #expect(counts == ["1", "2"])
   }
 
-  @Test func `a rejected write is retried with the same usage response and the old state`() {
+  @Test func `a rejected write is retried with the same metrics and the earlier saved state`() {
     process.rejection = { if case .txn = $0 { .permissionDenied } else { nil } }
     respond(0)
     process.rejection = { _ in nil }
@@ -64,7 +64,7 @@ private struct UsageRequester: Reconciler {
     #expect(counts == ["1"])
   }
 
-  @Test func `a usage response from an earlier leadership term is not delivered`() {
+  @Test func `a metrics response from an earlier leadership term is not delivered`() {
     process.isPaused = true
     harness.advance(.seconds(30))
     process.isPaused = false

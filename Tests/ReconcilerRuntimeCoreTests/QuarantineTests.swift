@@ -72,7 +72,7 @@ private struct CrashingReconciler: Reconciler {
     #expect(lines.isEmpty)
   }
 
-  @Test func `a quarantined pod does not keep the scheduler from other pods`() throws {
+  @Test func `a quarantined pod does not prevent other pods from being scheduled`() throws {
     let harness = try ComponentHarness.withNamespaces()
     let node = """
       {"metadata":{"name":"n1","uid":"n1"},"status":{"allocatable":{"cpu":"8","pods":"9"},

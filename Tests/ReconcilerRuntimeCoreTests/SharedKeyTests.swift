@@ -7,7 +7,7 @@ import ReconcilerRuntimeCore
 import Reconcilers
 import Testing
 
-@Suite struct `Writes that share a key` {
+@Suite struct `Concurrent writes that update the same key` {
   /// Runs a process with one round trip to the store per millisecond, and counts the round trips.
   private func roundTrips(of process: Process, until isDone: () -> Bool) -> Int {
     var count = 0
@@ -37,7 +37,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(0)..<8)
-  func `quotas hold when transactions are reordered, lost and raced`(seed: UInt64) throws {
+  func `quotas are never exceeded when transactions are reordered, lost or concurrent`(seed: UInt64)
+    throws
+  {
     var random = PRNG(seed: seed)
     let harness = try ComponentHarness.withNamespaces()
     try harness.create(.resourceQuota, "count", spec: ["hard": ["pods": "20"]])
@@ -64,7 +66,7 @@ import Testing
     #expect(harness.objects(.pod).count == 17)
   }
 
-  @Test func `pods of one node that name the same Secret are dispatched together`() throws {
+  @Test func `pods that share a node and a Secret are sent to the node in one round trip`() throws {
     let harness = try ComponentHarness.withNamespaces()
     let process = harness.start([PodDispatcher()])
     harness.settle()

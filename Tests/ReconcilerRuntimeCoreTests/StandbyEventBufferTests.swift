@@ -12,7 +12,7 @@ import Testing
     return event
   }
 
-  @Test func `superseded versions are dropped, except deletions and the versions before them`() {
+  @Test func `only a key's latest event is kept, plus deletions and the events just before them`() {
     let watch = StoreWatchID(1)
     var held = StandbyEventBuffer()
     held.append([event("a", 1), event("b", 2), event("a", 3), event("b", 4)], upTo: 4, of: watch)

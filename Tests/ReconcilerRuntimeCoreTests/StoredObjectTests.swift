@@ -10,7 +10,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     key: Bytes(key), createRevision: 3, modRevision: 7, version: 2, value: Bytes(value))
 }
 
-@Suite struct `Objects cached as text` {
+@Suite struct `Objects cached as JSON text` {
   private let key = "/registry/configmaps/default/settings"
   private let text =
     #"{"kind":"ConfigMap","metadata":{"name":"settings","namespace":"default","uid":"u1","#
@@ -24,7 +24,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
       decoding: kv, keepsText: keepsText, asText: kinds, sharing: &subtrees)
   }
 
-  @Test func `an object cached as text equals one cached as a tree`() throws {
+  @Test func `an object cached as text equals the same object cached as parsed JSON`() throws {
     let tree = try read(pair(key, text))
     let held = try read(pair(key, text), asText: [.configMap])
     #expect(tree.value == nil && held.value == Bytes(text))

@@ -7,7 +7,7 @@ import ReconcilerRuntimeCore
 import Reconcilers
 import Testing
 
-@Suite struct `An unreadable key` {
+@Suite struct `A store key whose value cannot be decoded` {
   private let harness: ComponentHarness
   private static let tooDeep = Bytes(
     String(repeating: #"{"a":"#, count: 300) + "1" + String(repeating: "}", count: 300))
@@ -123,7 +123,7 @@ import Testing
     #expect(harness.store.keys(under: "/network/services/").count == 1)
   }
 
-  @Test func `an unreadable desired pod is written again`() throws {
+  @Test func `a node's copy of a pod is written again if it is unreadable`() throws {
     try harness.create(.pod, "p", spec: ComponentHarness.podSpec.setting("nodeName", "n1"))
     try damage(
       .desiredPod(node: "n1", uid: harness.object(.pod, "p").meta.uid), under: [PodDispatcher()])

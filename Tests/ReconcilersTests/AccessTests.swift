@@ -223,7 +223,7 @@ import Testing
   }
 }
 
-@Suite struct `Every namespace` {
+@Suite struct `Default objects in every namespace` {
   private static let namespace: JSONValue = [
     "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "w"],
   ]

@@ -120,7 +120,8 @@ struct AutoscaledWorld {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `restarts after each write give the same result, and no earlier scale-down`(seed: UInt64) {
+  func `restarting after each write changes no result and causes no early scale-down`(seed: UInt64)
+  {
     var cluster = AutoscaledWorld(replicas: 3, seed: seed)
     cluster.world.restartsAfterEachWrite = true
     #expect(cluster.run([150, 300, 300] + periods(19, 90)) == [3] + periods(21, 6))
@@ -128,7 +129,7 @@ struct AutoscaledWorld {
     #expect(cluster.events == ["SuccessfulRescale", "SuccessfulRescale"])
   }
 
-  @Test func `the autoscaler respects its behavior and its replica limits`() {
+  @Test func `the autoscaler respects spec.behavior, minReplicas and maxReplicas`() {
     let two: JSONValue = ["type": "Pods", "value": 2, "periodSeconds": 30]
     let quarter: JSONValue = ["type": "Percent", "value": 25, "periodSeconds": 30]
     func up(_ rules: JSONValue) -> JSONValue { ["behavior": ["scaleUp": rules]] }
@@ -178,7 +179,8 @@ struct AutoscaledWorld {
       ])
   }
 
-  @Test func `the autoscaler ignores pods shared with another one, and reports a missing target`() {
+  @Test
+  func `the autoscaler reports an ambiguous selector or a missing target, and does not scale`() {
     var cluster = AutoscaledWorld(replicas: 2)
     cluster.run([100])
     cluster.addAutoscaler("rival")

@@ -135,7 +135,7 @@ extension StorageScene {
   }
 }
 
-@Suite struct `Storage of nodes` {
+@Suite struct `CSI drivers and storage capacity of nodes` {
   private typealias Scene = StorageScene
 
   @Test func `a driver is not listed if its topology conflicts or is reserved`() {
@@ -162,7 +162,7 @@ extension StorageScene {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `local volumes go to the nodes that can reserve their space`(seed: UInt64) {
+  func `local volumes are placed on nodes that have enough reservable space`(seed: UInt64) {
     var scene = Scene(seed: seed)
     scene.unresponsiveNodes = ["n1", "n2"]
     scene.report("n1", storage: ["reservable": "1Gi"])
@@ -175,7 +175,7 @@ extension StorageScene {
     #expect(scene.claim("e")?.selectedNode != nil)
   }
 
-  @Test func `repeated rejections of a node by the provisioner cause a growing delay`() throws {
+  @Test func `a pod backs off longer each time the provisioner rejects its selected node`() throws {
     var scene = Scene()
     scene.create([Scene.storageClass("csi", ["provisioner": .string(Scene.driver)])])
     scene.create([Scene.claim("data", ["storageClassName": "csi"]), Scene.pod()])

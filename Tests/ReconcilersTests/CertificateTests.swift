@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test func `a certificate has the requested duration, and at most a year`() throws {
+  @Test func `a certificate has the requested duration, limited to one year`() throws {
     let year: Int64 = 365 * 86_400
     let rows: [(asked: Int64?, end: Int64)] = [
       (600, 600), (86_400, 86_100), (nil, year - 300), (2 * year, year - 300),

@@ -90,7 +90,8 @@ import Testing
     scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
   }
 
-  @Test func `a CronJob waits for its own Job but not a manual one, and reports each once`() throws
+  @Test func `with Forbid, a CronJob waits for its own Job but not for a manually created one`()
+    throws
   {
     var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Forbid""#)
     try createManualJob("manual", in: &scene)

@@ -212,7 +212,7 @@ import Testing
   }
 
   /// The view may be stale and miss that a pod has become ready.
-  @Test func `an old pod is removed without using the budget only while it is not ready`() {
+  @Test func `scaling down unready old pods is conditional on those pods being unchanged`() {
     let unready: Changes = [
       (["status", "readyReplicas"], 0), (["status", "availableReplicas"], 0),
     ]

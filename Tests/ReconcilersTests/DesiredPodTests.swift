@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Other objects in a desired pod` {
+@Suite struct `Data from other objects in a node's copy of a pod` {
   private func object(
     _ kind: String, _ name: String, in namespace: String = "default", _ spec: JSONValue
   ) -> JSONValue {
@@ -22,7 +22,7 @@ import Testing
     return scenario.view[.desiredPod(node: "n1", uid: "uid-" + pod)]?.json[member]
   }
 
-  @Test func `a desired pod lists the Services that have an address when it is first written`() {
+  @Test func `a node's copy of a pod lists the Services that had a cluster IP at its creation`() {
     var scenario = NodeScenario([PodDispatcher()])
     let https: JSONValue = [["name": "https", "port": 443, "protocol": "TCP"]]
     let dns: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 53, "protocol": "UDP"]]]
@@ -42,7 +42,7 @@ import Testing
     #expect(desiredField("services", &scenario) == linked)
   }
 
-  @Test func `many Services become a wildcard, unless the agent is of an earlier release`() {
+  @Test func `more than 16 Services are replaced by a wildcard, if the node agent supports it`() {
     var scenario = NodeScenario([PodDispatcher()])
     let spec: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 80]]]
     let current = nodeReport().replacing("expandsServiceLinks", true)
@@ -64,7 +64,8 @@ import Testing
     #expect(desiredField("services", &scenario)?["s17"] == ["10.96.0.7", [80, "TCP"]])
   }
 
-  @Test func `the RuntimeClass process is created, and a pod keeps its handler permanently`() throws
+  @Test func `the 'process' RuntimeClass is created, and pods keep its handler after its deletion`()
+    throws
   {
     var scenario = NodeScenario([PodDispatcher()])
     scenario.put(podObject("p", node: "n1", spec: ["runtimeClassName": "process"]))
@@ -79,7 +80,7 @@ import Testing
     #expect(desiredField("runtimeHandler", &scenario) == "process")
   }
 
-  @Test func `a claim is added to the desired pod once it is bound to a volume of its node`() {
+  @Test func `a claim is added to the node's copy of a pod once it is bound to a volume there`() {
     var scenario = NodeScenario([PodDispatcher()])
     func expect(_ message: String) {
       let problem = desiredField("claims", &scenario)?["c"]?["problem"]?.string ?? ""

@@ -11,7 +11,8 @@ import Testing
   private let desiredKey = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let podKey = ObjectKey(.pod, namespace: "default", name: "p")
 
-  @Test func `a bound pod is dispatched to its node, guarded by the pod and its namespace`() throws
+  @Test func `a bound pod is dispatched to its node if the pod and its namespace are unchanged`()
+    throws
   {
     var scenario = NodeScenario()
     scenario.put(podObject("p", node: "n1"))
@@ -28,7 +29,7 @@ import Testing
     #expect(scenario.plan(dispatcher, .key(desiredKey)) == .nothing)
   }
 
-  @Test func `a desired pod contains only the fields that the node needs`() {
+  @Test func `a node's copy of a pod contains only the fields that the node needs`() {
     let meta: JSONValue = [
       "labels": ["a": "b"], "generation": 3, "managedFields": [["manager": "kubectl"]],
       "annotations": [
@@ -52,7 +53,7 @@ import Testing
       ])
   }
 
-  @Test func `a pod's origin is dispatched, but not again after an older version removed it`() {
+  @Test func `a dispatched pod names its owner, unless an older release omitted that field`() {
     let owner = OwnerReference(apiVersion: "batch/v1", kind: "Job", name: "sum", uid: "uid-sum")
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1", meta: ["ownerReferences": [owner.view.value]]))
@@ -87,7 +88,9 @@ import Testing
   }
 
   /// The store lets a node read exactly the objects for which it has a grant.
-  @Test func `a node may read the sources of its pods' variables while it has those pods`() throws {
+  @Test func `a node may read the ConfigMaps and Secrets in its pods' env while it has those pods`()
+    throws
+  {
     var scenario = NodeScenario([dispatcher])
     let variables: JSONValue = [
       "containers": [
@@ -118,7 +121,7 @@ import Testing
     #expect(scenario.view[settings] == nil && scenario.view[secret] == nil)
   }
 
-  @Test func `a status change does not update the desired pod`() throws {
+  @Test func `a status change does not update the node's copy of the pod`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))
     scenario.runUntilIdle()

@@ -57,7 +57,7 @@ import Testing
     try VoluntaryEviction.step(evicting: pod, in: world.store, at: world.now)
   }
 
-  @Test func `a budget counts its controllers' scales, and rounds percentages up`() {
+  @Test func `a budget uses its controllers' replica counts, and rounds percentages up`() {
     let rows: [(JSONValue, [Kind], [Int64])] = [
       (["minAvailable": 2], [.deployment], [5, 2, 5, 3]),
       (["minAvailable": 7], [.deployment], [5, 7, 5, 0]),
@@ -84,7 +84,8 @@ import Testing
     #expect(counts(world) == [3, 2, 3, 1])
   }
 
-  @Test func `a budget allows no disruption while a pod's controller has no scale`() throws {
+  @Test func `a budget allows no disruption while a pod's controller has no replica count`() throws
+  {
     let rows: [(Kind, String)] = [
       (.job, "jobs.batch does not implement the scale subresource"),
       (.replicaSet, "found no controllers for pod \"odd\""),

@@ -9,7 +9,7 @@ import Testing
 
 /// Runs the real reconcilers from a pod's deletion until it may stop. The tests simulate the
 /// proxies.
-@Suite struct `The drain of a deleted pod` {
+@Suite struct `Connection draining before a deleted pod stops` {
   private let desired = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let request = StoreKey.drain(uid: "uid-p")
 
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...8)
-  func `a drain ends when the last proxy has applied the records without the pod`(seed: UInt64)
+  func `a drain ends when every proxy has acknowledged that the pod is terminating`(seed: UInt64)
     throws
   {
     var scenario = try afterDeletion(seed: seed)
@@ -106,7 +106,9 @@ import Testing
   }
 
   @Test(arguments: [["IPv6"], ["IPv4", "IPv6"]], UInt64(1)...4)
-  func `a drain waits for the endpoint records of each IP family`(families: [String], seed: UInt64)
+  func `a drain waits until the pod is terminating in the endpoints of each IP family`(
+    families: [String], seed: UInt64
+  )
     throws
   {
     let addresses = families.map { $0 == "IPv4" ? "10.96.0.7" : "fd00:96::7" }
@@ -136,7 +138,9 @@ import Testing
     #expect(scenario.view[request] == nil)
   }
 
-  @Test func `proxies are not polled before the records are updated, or above 100 nodes`() throws {
+  @Test func `no acknowledgement is requested before endpoints are updated, or above 100 nodes`()
+    throws
+  {
     let rows: [(setting: Options, seconds: Int64, isAsked: Bool)] = [
       (Options(hasNetworkReconciler: false), 5, false), (Options(nodes: 100), 5, true),
       (Options(nodes: 101), 1, false),

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `The index of cohorts` {
+@Suite struct `The label index of pod equivalence classes` {
   private func cohort(_ labels: [String: String], spec: JSONValue) -> PodEquivalenceClass {
     let pod = CoreV1.Pod(value: ["metadata": ["namespace": "default"], "spec": spec])
     return PodEquivalenceClass(
@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(20))
-  func `the index finds every pod class that an affinity term selects`(
+  func `the index finds every equivalence class that an affinity term selects`(
     seed: UInt64
   ) {
     func selects(_ holder: PodEquivalenceClass, _ other: PodEquivalenceClass) -> Bool {
@@ -65,7 +65,8 @@ import Testing
     }
   }
 
-  @Test func `the index finds few candidates among many applications of one chart`() throws {
+  @Test func `a lookup returns few candidates among 500 applications that share one label`() throws
+  {
     let applications = (0..<500).map { number in
       let labels = ["chart": "server", "instance": "app-\(number)"]
       return cohort(labels, spec: avoiding(["matchLabels": StringMap(labels).value]))

@@ -7,7 +7,7 @@ import Testing
 @testable import Reconcilers
 
 /// Nodes that a kubelet registered, and changes that other writers make to Keelson's own nodes.
-@Suite struct `Nodes with other writers` {
+@Suite struct `Nodes that kubelets or other clients write` {
   private let lease = StoreKey.object(
     ObjectKey(.lease, namespace: "kube-node-lease", name: "k1"))
 

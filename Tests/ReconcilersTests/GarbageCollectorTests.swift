@@ -82,7 +82,7 @@ import Testing
     #expect(plan(Self.object("Pod", "p")) == .nothing)
   }
 
-  @Test func `an object whose owner is deleted is deleted, guarded by the owner's absence`() {
+  @Test func `an object is deleted on the condition that its deleted owner is still absent`() {
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod)
     #expect(deletion(plan) == .background)
@@ -135,7 +135,7 @@ import Testing
     #expect(deletion(plan(lost)) == .background)
   }
 
-  @Test func `more deleted owners than one Txn can verify are removed in batches`() {
+  @Test func `references to deleted owners are removed in batches that fit in one transaction`() {
     let many = (0..<100).map { Self.owner("ReplicaSet", "r\($0)") }
     let plan = plan(Self.object("Pod", "p", owners: many))
     #expect(owners(plan)?.count == 68)
@@ -178,7 +178,7 @@ import Testing
     }
   }
 
-  @Test func `an object with one waiting owner and one live owner is not deleted`() {
+  @Test func `an object is kept if one owner is in foreground deletion and another is not`() {
     let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])

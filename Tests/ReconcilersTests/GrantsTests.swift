@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Grants of ConfigMaps and Secrets` {
+@Suite struct `Read access of nodes to ConfigMaps and Secrets` {
   private let roots = StoreKey.grant(
     node: "n1", key: "/registry/configmaps/default/kube-root-ca.crt")
   private let secret = StoreKey.grant(node: "n1", key: "/registry/secrets/default/db")
@@ -24,7 +24,7 @@ import Testing
     }
   }
 
-  @Test func `volumes, pull secrets and later ephemeral containers are granted`() {
+  @Test func `a node may read what its pod's volumes, pull secrets and ephemeral containers use`() {
     var scenario = NodeScenario([PodDispatcher()])
     let spec: JSONValue = [
       "imagePullSecrets": [["name": "pull"]],
@@ -41,7 +41,7 @@ import Testing
     #expect(scenario.view[secret]?.json["pods"] == ["uid-p"])
   }
 
-  @Test func `grants for more sources than fit in one Txn are all created and revoked`() {
+  @Test func `access to more objects than fit in one transaction is granted and revoked`() {
     var scenario = NodeScenario([PodDispatcher()])
     let secrets = (0..<140).map { ["name": .string("s\($0)")] as JSONValue }
     scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
@@ -54,7 +54,9 @@ import Testing
   }
 
   @Test(arguments: [ObjectKey(.node, name: "n1"), ObjectKey(.namespace, name: "default")])
-  func `pods do not conflict on the root certificate grant, which is retained`(until: ObjectKey)
+  func `access to kube-root-ca.crt is granted without conflicts and outlasts the pods`(
+    until: ObjectKey
+  )
     throws
   {
     var scenario = NodeScenario([PodDispatcher()])
@@ -76,7 +78,7 @@ import Testing
   }
 
   /// The previous release left grants that list only the newest pod, and sent no Services.
-  @Test func `an older dispatcher's grants are fixed, and its desired pods are unchanged`() {
+  @Test func `access granted by an older release is corrected without rewriting the node's pods`() {
     var scenario = NodeScenario([PodDispatcher()])
     let spec = usesRoots.replacing("imagePullSecrets", [["name": "db"]])
     let pod = podObject("p", node: "n1", spec: spec)
@@ -99,7 +101,7 @@ import Testing
       scenario.view[roots] != nil && scenario.view[byHand] != nil && scenario.view[unused] == nil)
   }
 
-  @Test func `a replica that has not seen the newest pod cannot revoke its grant`() throws {
+  @Test func `a reconciler with a stale cache cannot revoke access that a new pod needs`() throws {
     var scenario = NodeScenario([PodDispatcher()])
     scenario.put(secret, ["pods": ["gone"]])
     let late = try #require(scenario.plan(PodDispatcher(), .key(secret)).steps.first)

@@ -43,7 +43,7 @@ import Testing
     world.edit(own, ["metadata", "annotations"], [IngressClasses.nodeSelector: .string(text)])
   }
 
-  @Test func `Ingress records track class and node changes, even with stale caches`() {
+  @Test func `nodes' copies of an Ingress follow class and node changes, even with stale caches`() {
     for seed in 1...20 as ClosedRange<UInt64> {
       var world = world(seed: seed)
       for selector in ["name=n1", "", "name=n2"] {
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `an invalid node selector moves no record, and each fault is reported once`() {
+  @Test func `an invalid node selector is reported once and does not move the Ingress`() {
     var world = world()
     world.runUntilIdle()
     select("name=n1", &world)

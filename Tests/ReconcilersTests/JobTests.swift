@@ -264,7 +264,7 @@ import Testing
     #expect(scene.reasons == ["Suspended", "FailedCreate", "DeadlineExceeded"])
   }
 
-  @Test func `a Job counts more pods than one status can list, and then stops reading them`() {
+  @Test func `a Job counts finished pods in batches if one status cannot list them all`() {
     let count = Int64(PodControl.burst + 1)
     let scene = BatchWorld(.job, #""completions": \#(count)"#)
     var pod = JSONValue.object(scene.pods[0].json).setting(["status", "phase"], "Succeeded")

@@ -33,7 +33,8 @@ import Testing
   }
 
   @Test
-  mutating func `a mirror pod has the status, is not sent to a node, and is recreated if deleted`()
+  mutating func
+    `a mirror pod shows its static pod's status, is never run, and is recreated if deleted`()
     throws
   {
     report("static-a-1")
@@ -49,7 +50,7 @@ import Testing
   }
 
   @Test
-  mutating func `a mirror pod is replaced by the next version's once its static pod is stopping`() {
+  mutating func `a changed static pod gets a new mirror pod once the old static pod is stopping`() {
     report("static-a-1")
     report("static-a-2")
     #expect(scenario.pod("web-n1").flatMap(MirrorPodReconciler.staticPodUID) == "static-a-1")

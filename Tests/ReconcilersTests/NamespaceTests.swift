@@ -122,7 +122,7 @@ import Testing
     #expect(conditions.list.count == 5)
   }
 
-  @Test func `a namespace counts as empty only in a cache that has reached its deletion`() {
+  @Test func `a namespace is finalized only after all caches reach the revision of its deletion`() {
     #expect(plan([namespace()], syncedRevision: 8) == .waiting(for: 9))
     guard
       case .update(_, let to)? = plan([namespace()], syncedRevision: 9).steps.first?.intents.first
@@ -133,7 +133,7 @@ import Testing
     #expect(to["spec"] == [:])
   }
 
-  @Test func `a namespace that only other finalizers retain reports that it is empty`() {
+  @Test func `a namespace with only third-party finalizers left reports that it is empty`() {
     let held = namespace([(["spec", "finalizers"], ["other"])])
     guard case .updateStatus(_, let to)? = plan([held]).steps.first?.intents.first else {
       Issue.record("no status")

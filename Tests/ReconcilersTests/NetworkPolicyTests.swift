@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `pod and namespace records are written before the first policy record`() {
+  @Test func `a namespace's labels are published to the nodes before its first policy`() {
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `policy records exist only with a policy, and replacing it misses no pod`() {
+  @Test func `pods are published to nodes only while a policy exists, also if it is recreated`() {
     for seed in 1...60 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))

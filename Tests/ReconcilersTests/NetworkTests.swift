@@ -44,7 +44,7 @@ import Testing
     return found.sorted()
   }
 
-  @Test func `network records are updated with their objects, even with stale caches`() {
+  @Test func `the keys under /network follow their API objects, even with stale caches`() {
     let slice = ObjectKey(.endpointSlice, namespace: "kube-system", name: "own")
     let node = ObjectKey(.node, name: "n1")
     for seed in 1...20 as ClosedRange<UInt64> {
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func `stale and corrupt records are fixed, and drain keys are not modified`() {
+  @Test func `stale and corrupt keys under /network are fixed, and drain keys are not modified`() {
     var world = world(NetworkRecordReconciler())
     world.runUntilIdle()
     let key = NetworkRecordKey.service(ServiceName(namespace: "kube-system", name: "db"))

@@ -86,7 +86,7 @@ import Testing
     #expect(scenario.committed.count == 1)
   }
 
-  @Test func `a Node gets its agent's pod CIDR, and a later one in an annotation`() {
+  @Test func `a Node keeps its first pod CIDR, and a changed CIDR is written to an annotation`() {
     var scenario = scenario(["n1"])
     for range: JSONValue in ["10.244.0.0/24", "10.77.0.0/24"] {
       scenario.put(.actualNode("n1"), nodeReport().replacing("spec", ["podCIDR": range]))

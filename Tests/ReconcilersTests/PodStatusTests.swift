@@ -84,7 +84,7 @@ import Testing
     #expect(scenario.pod("p")?.pod?.phase == .pending)
   }
 
-  @Test func `a report is ignored if the pod is no longer desired on its node`() {
+  @Test func `a report is ignored if the pod is no longer dispatched to its node`() {
     var scenario = NodeScenario([PodStatusReconciler()])
     scenario.startAgent("n1")
     scenario.put(podObject("p", node: "n1"))
@@ -396,7 +396,9 @@ import Testing
     #expect(scenario.pod("p")?.pod?.phase == .succeeded)
   }
 
-  @Test func `every write compares the report and the heartbeat`() throws {
+  @Test func `a status write is conditional on the node's report and heartbeat being unchanged`()
+    throws
+  {
     var scenario = NodeScenario()
     scenario.startAgent("n1")
     scenario.put(podObject("p", node: "n1"))

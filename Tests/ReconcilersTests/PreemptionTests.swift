@@ -132,7 +132,8 @@ import Testing
     #expect(scenario.plan(Scheduler(), .everything).steps == [])
   }
 
-  @Test func `a nominated pod does not use the capacity that was freed for another`() {
+  @Test func `a nominated pod does not use the capacity that was freed for another nominated pod`()
+  {
     let nominated = [("p", "n1"), ("q", "n2")].map { name, node in
       pod(name, priority: 9).setting(["status", "nominatedNodeName"], .string(node))
     }

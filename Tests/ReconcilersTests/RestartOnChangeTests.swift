@@ -14,7 +14,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `the template changes when the data of its environment variables changes`(isEnabled: Bool)
+  func `the pod template changes when a ConfigMap or Secret used in env changes`(isEnabled: Bool)
     throws
   {
     let variables: JSONValue = [["configMapRef": ["name": "env"]], ["secretRef": ["name": "db"]]]

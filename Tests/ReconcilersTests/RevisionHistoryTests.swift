@@ -77,7 +77,7 @@ import Testing
     }
   }
 
-  @Test func `a selector that uses a controller label does not cause endless creations`() {
+  @Test func `a selector on a label that the controller sets does not create pods endlessly`() {
     let rows: [(any RevisionedSetController, label: JSONValue, revisions: Int)] = [
       (StatefulSetReconciler(), "controller.kubernetes.io/hash", 0),
       (DaemonSetReconciler(), "controller-revision-hash", 0),

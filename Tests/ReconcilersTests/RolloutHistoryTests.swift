@@ -59,7 +59,7 @@ import Testing
   ]
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `no revision has more pods than the surge allows, or too few available`(seed: UInt64) {
+  func `a rollout stays within maxSurge and maxUnavailable after every write`(seed: UInt64) {
     let strategy = Self.strategies[Int(seed) % Self.strategies.count]
     var world = world(
       seed,

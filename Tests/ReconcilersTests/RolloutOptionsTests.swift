@@ -85,7 +85,7 @@ private struct ConfiguredDeployment {
   let red = "v1 red AAAA"
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `with a replica override, a new template gets pods only as the override specifies`(
+  func `an annotation can override the share of replicas that each ReplicaSet gets`(
     seed: UInt64
   ) throws {
     var app = ConfiguredDeployment(seed, options: ["strategy"])
@@ -114,7 +114,7 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `new configuration goes to a canary, then to all pods, and is restored by an undo`(
+  func `changed configuration goes to a canary pod, then to all pods, and can be undone`(
     seed: UInt64
   ) {
     var app = ConfiguredDeployment(seed, options: [rolls])
@@ -139,8 +139,7 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: [0, 1, 3] as [Int64])
-  func `a canary replaces an earlier one, and copies are deleted with their revisions`(surge: Int64)
-  {
+  func `a new canary replaces the old one, and unused ConfigMap copies are deleted`(surge: Int64) {
     let bounds: JSONValue = ["maxSurge": .number(surge), "maxUnavailable": 2]
     var app = ConfiguredDeployment(
       UInt64(surge), options: [rolls], strategy: ["rollingUpdate": bounds])
@@ -176,7 +175,8 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
-  func `a Deployment that is orphaned and recreated keeps its pods and copies`(seed: UInt64) throws
+  func `a recreated Deployment adopts its orphaned pods and configuration copies`(seed: UInt64)
+    throws
   {
     var app = ConfiguredDeployment(seed, options: [rolls])
     let pods = app.world.store.objects(.pod).map(\.meta.uid)
@@ -197,7 +197,7 @@ private struct ConfiguredDeployment {
     #expect(app.world.store.objects(.secret).map { $0.meta.controller != nil } == [false, true])
   }
 
-  @Test func `a revision with a deleted copy is not reverted to, and an undo warns about it`()
+  @Test func `a revision whose ConfigMap copy is lost is not reverted to, and an undo warns`()
     throws
   {
     var app = ConfiguredDeployment(1, options: [rolls, reverts])
@@ -214,7 +214,7 @@ private struct ConfiguredDeployment {
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
-  func `a revert returns to the last complete revision, and never alternates`(seed: UInt64) {
+  func `an automatic revert returns to the last complete revision, and never loops`(seed: UInt64) {
     var app = ConfiguredDeployment(
       seed, options: [], strategy: seed > 2 ? ["type": "Recreate"] : [:])
     app.broken.insert("worse")
@@ -237,7 +237,9 @@ private struct ConfiguredDeployment {
     #expect(app.reverts == 4)
   }
 
-  @Test func `every configuration reference is pinned, but no credential`() throws {
+  @Test func `ConfigMap and Secret references are redirected to copies, except for credentials`()
+    throws
+  {
     let text = """
       {"metadata": {"annotations": {"keelson.dev/configuration": "ConfigMap/c=c2,=/,Secret/s=s2"}},
        "spec": {"imagePullSecrets": [{"name": "s"}],

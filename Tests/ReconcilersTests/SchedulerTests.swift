@@ -21,7 +21,7 @@ import Testing
 
   // MARK: - Binding
 
-  @Test func `a bind compares the pod and the node, and records an Event`() throws {
+  @Test func `binding a pod requires an unchanged pod and node, and records an Event`() throws {
     var scenario = NodeScenario()
     scenario.put(nodeObject("n1"))
     scenario.put(podObject("p"))
@@ -69,7 +69,7 @@ import Testing
     #expect(scenario.committed.isEmpty)
   }
 
-  @Test func `a placement counts for the later pods of the same plan`() {
+  @Test func `a scheduled pod reduces the capacity for later pods in the same batch`() {
     var scenario = NodeScenario([scheduler])
     for name in ["n1", "n2"] { scenario.put(nodeObject(name, cpu: "1")) }
     for index in 0..<3 { scenario.put(podObject("p\(index)", requests: ["cpu": "600m"])) }
@@ -111,7 +111,7 @@ import Testing
 
   // MARK: - Filters, with Kubernetes' messages
 
-  @Test func `the message counts the nodes for each reason, sorted as strings`() {
+  @Test func `the unschedulable message counts the nodes for each reason, in sorted order`() {
     let tainted: JSONValue = ["taints": [["key": "a", "value": "b", "effect": "NoSchedule"]]]
     let nodes = [
       nodeObject("n1", cpu: "1"), nodeObject("n2", spec: tainted), nodeObject("n3", spec: tainted),
@@ -218,7 +218,7 @@ import Testing
     #expect(outcome([Self.tolerated[index].node], [Self.tolerated[index].pod]) == "n")
   }
 
-  @Test func `five resources are checked together, exactly to the last unit`() {
+  @Test func `a pod fits only if each of five resources is sufficient, to the last unit`() {
     let all: JSONValue = [
       "cpu": "2", "memory": "2Gi", "ephemeral-storage": "9Gi", "hugepages-2Mi": "4Mi",
       "a.io/b": "2",
@@ -389,7 +389,9 @@ import Testing
 
   private static let annotation = "keelson.dev/scheduling-verdicts"
 
-  @Test func `an unschedulable pod is reported once, with every node's verdict`() throws {
+  @Test func `an unschedulable pod is reported once, with the reason that each node was rejected`()
+    throws
+  {
     var scenario = NodeScenario([scheduler])
     scenario.put(nodeObject("n1", cpu: "1"))
     scenario.put(nodeObject("n2", spec: ["unschedulable": true]))
@@ -411,7 +413,9 @@ import Testing
     #expect(scenario.plan(scheduler, .everything).steps.isEmpty)
   }
 
-  @Test func `verdicts that change are written at most every ten seconds`() throws {
+  @Test func `changed reasons for an unschedulable pod are written at most every ten seconds`()
+    throws
+  {
     var scenario = NodeScenario([scheduler])
     scenario.put(nodeObject("n1", cpu: "1"))
     try scenario.create(podObject("p", requests: ["cpu": "2"]))
@@ -435,7 +439,7 @@ import Testing
     #expect(scenario.events == ["FailedScheduling"])
   }
 
-  @Test func `the verdicts list a limited number of nodes`() throws {
+  @Test func `the annotation of an unschedulable pod lists at most 50 rejected nodes`() throws {
     var scenario = NodeScenario([scheduler])
     for index in 0..<60 { scenario.put(nodeObject("n\(index)", cpu: "1")) }
     try scenario.create(podObject("p", requests: ["cpu": "2"]))

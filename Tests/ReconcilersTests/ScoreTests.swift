@@ -47,7 +47,8 @@ import Testing
     #expect(try scores(.nodeResourcesFit, objects, by: most) == [6250, 3750])
   }
 
-  @Test func `RequestedToCapacityRatio gives the documentation's example`() throws {
+  @Test func `RequestedToCapacityRatio matches the example in the Kubernetes documentation`() throws
+  {
     func resources(_ foo: JSONValue, _ memory: JSONValue, _ cpu: JSONValue) -> JSONValue {
       ["intel.com/foo": foo, "memory": memory, "cpu": cpu, "pods": "9"]
     }
@@ -126,7 +127,8 @@ import Testing
         == [10_000, 0, 2000, 3000])
   }
 
-  @Test func `ScheduleAnyway prefers the emptier zone, and any zone to none`() throws {
+  @Test func `ScheduleAnyway prefers the emptier zone, and ranks nodes without a zone last`() throws
+  {
     let constraint: JSONValue = [
       "maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone",
       "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": ["matchLabels": ["app": "web"]],
@@ -138,7 +140,8 @@ import Testing
       try scores(.podTopologySpread, zoned("a", "b", "c") + others + [pod]) == [0, 6000, 10_000, 0])
   }
 
-  @Test func `without a constraint siblings are spread by a skew of three`() throws {
+  @Test func `pods without a spread constraint are spread with a default maxSkew of three`() throws
+  {
     let objects =
       [nodeObject("n1"), nodeObject("n2"), podObject("p", meta: ["labels": ["app": "web"]])]
       + pods(2, "web", on: "n1")
@@ -146,7 +149,7 @@ import Testing
     #expect(try scores(.podTopologySpread, objects) == [4000, 10_000])
   }
 
-  @Test func `ImageLocality counts an image by the share of nodes that have it`() throws {
+  @Test func `ImageLocality weights an image by the fraction of nodes that have it`() throws {
     let images: JSONValue = [
       ["names": ["docker.io/library/a:1"], "sizeBytes": .number(1000 << 20)]
     ]

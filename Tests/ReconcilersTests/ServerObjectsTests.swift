@@ -70,7 +70,7 @@ import Testing
     #expect(dangling()?["status"] == "False" && dangling()?["reason"] == "Found")
   }
 
-  @Test func `APIServices match a new Kubernetes cluster, and are restored at the next start`()
+  @Test func `APIServices match a new Kubernetes cluster, and are restored after a restart`()
     throws
   {
     var world = world(APIServiceReconciler())

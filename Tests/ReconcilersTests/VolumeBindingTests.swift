@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func `a user's default class takes precedence, also for an earlier claim`() {
+  @Test func `a user's default StorageClass wins, also for an existing claim without a class`() {
     var scene = Scene()
     let path = ["metadata", "annotations"]
     let mark: JSONValue = ["storageclass.kubernetes.io/is-default-class": "true"]
@@ -95,7 +95,7 @@ import Testing
     #expect(scene.object(.storageClass, "local-path")?.json["provisioner"] == "keelson.dev/local")
   }
 
-  @Test func `a static volume outlives its claim and is reused only after it is freed`() {
+  @Test func `a static volume outlives its claim and is reused only after claimRef is cleared`() {
     for (policy, phase) in [("Retain", "Released"), ("Delete", "Failed"), ("Recycle", "Failed")] {
       var scene = Scene()
       let volume = Scene.volume("v", "1Gi", ["persistentVolumeReclaimPolicy": .string(policy)])

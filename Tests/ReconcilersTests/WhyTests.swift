@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reconcilers
 
-@Suite struct `Explanations of keelson why` {
+@Suite struct `Explanations from the 'keelson why' command` {
   private var scene = WhyScene()
 
   private static let start = "start one with 'keelson up' or 'keelson"

@@ -22,7 +22,8 @@ import Testing
     cluster.view.objects(in: .allocations).map(\.key.bytes.text)
   }
 
-  @Test func `a Service's allocations have keys that are deleted with the Service`() throws {
+  @Test func `the store keys that reserve a Service's IP and node port are deleted with it`() throws
+  {
     var cluster = ClusterHistory()
     let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let address = try #require(created.at("spec.clusterIP")?.string)
@@ -170,7 +171,9 @@ import Testing
       full?.message == "Internal error occurred: failed to allocate a nodePort: range is full")
   }
 
-  @Test func `dynamic allocation prefers addresses above the static band`() throws {
+  @Test func `dynamic allocation avoids the low addresses that are meant for static assignment`()
+    throws
+  {
     for seed in 1...20 as ClosedRange<UInt64> {
       var cluster = ClusterHistory(seed: seed)
       let created = try cluster.create(.service, service())

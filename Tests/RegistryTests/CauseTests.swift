@@ -120,7 +120,7 @@ import Testing
       ])
   }
 
-  @Test func `an invalid ClusterRole selector is reported twice`() {
+  @Test func `an invalid ClusterRole selector causes one error for the label and one for itself`() {
     let role: JSONValue = [
       "metadata": ["name": "r"],
       "aggregationRule": ["clusterRoleSelectors": [["matchLabels": ["a b": "c"]]]],

@@ -96,7 +96,7 @@ import Testing
     #expect(cluster.current(pod) == nil)
   }
 
-  @Test func `a namespace waits for its own finalizer`() throws {
+  @Test func `a deleted namespace is Terminating until spec.finalizers is empty`() throws {
     var cluster = ClusterHistory(namespaces: ["default", "a"])
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
     try cluster.commit(.delete(namespace, DeleteOptions()))
@@ -150,7 +150,7 @@ import Testing
 }
 
 #if PLANTED_BUGS
-  @Suite struct `Planted bugs in the registry` {
+  @Suite struct `Deliberately injected bugs in the registry` {
     @Test func `the droppedFinalizer bug deletes an object that has a finalizer`() throws {
       var cluster = ClusterHistory()
       cluster.registry.plantedBug = .droppedFinalizer

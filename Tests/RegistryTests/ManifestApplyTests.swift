@@ -39,7 +39,7 @@ private struct AppliedCluster {
 
 private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-@Suite struct `Applying what people write` {
+@Suite struct `Applying hand-written and exported manifests` {
   /// kubectl omits these nulls too, as `kubectl apply -v=9` shows.
   @Test func `null values are treated as omitted, also in maps`() throws {
     var cluster = AppliedCluster()
@@ -322,7 +322,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   }
 
   /// Harmless text near the error must not be reported as its cause.
-  @Test func `a character or template that did not cause the error is not reported`() throws {
+  @Test func `unusual characters and template syntax are not blamed for unrelated errors`() throws {
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec:\n  containers:\n"
     let cases: [(text: String, expected: String)] = [
       (

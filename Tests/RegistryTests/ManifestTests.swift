@@ -294,7 +294,9 @@ private func deployment(
     #expect(problems.map(\.description) == ["web.yaml:10:1: namespaces \"nowhere\" not found"])
   }
 
-  @Test func `a manifest's dependencies are read, and system namespaces are created`() throws {
+  @Test func `applying reads the objects and their namespaces, and creates missing system ones`()
+    throws
+  {
     let reader = read(
       "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"
         + "apiVersion: v1\nkind: Pod\nmetadata: {name: b, namespace: x}\n")

@@ -195,7 +195,8 @@ import Testing
   }
 
   /// An older release stored base64 with its line breaks.
-  @Test func `an immutable Secret of an older release can be labelled and deleted`() throws {
+  @Test func `an immutable Secret with line breaks in its Base64 data can still be labeled`() throws
+  {
     let key = ObjectKey(.secret, namespace: "default", name: "old")
     let json = try JSONValue(
       #"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"old","namespace":"default"},"#

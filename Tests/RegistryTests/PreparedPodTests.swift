@@ -8,7 +8,7 @@ import Testing
 
 /// The registry copies the previous pod of a plan only to save work. The oracle is the same
 /// registry without a previous pod.
-@Suite struct `The replicas of one plan` {
+@Suite struct `Creating several pods from one template` {
   private func pod(_ name: String, image: String = "web:1", isControlled: Bool = true)
     -> WriteIntent
   {

@@ -138,7 +138,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: services.nodeports=0, limited: services.nodeports=1")
   }
 
-  @Test func `claims are counted by their class too`() throws {
+  @Test func `claims also count toward the quota of their StorageClass`() throws {
     var cluster = try limited([
       "requests.storage": "2Gi", "fast.storageclass.storage.k8s.io/requests.storage": "1Gi",
     ])
@@ -235,7 +235,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
         + "used: resourcequotas=2, limited: resourcequotas=2")
   }
 
-  @Test func `a quota that is not counted yet is still written, so that no count misses a pod`()
+  @Test func `creating a pod invalidates a concurrent first calculation of a quota's usage`()
     throws
   {
     var cluster = ClusterHistory(namespaces: ["default", "v"])

@@ -105,7 +105,9 @@ import Testing
   }
 
   @Test(arguments: ["IPv4", "IPv6"] as [JSONValue])
-  func `only the policy adds and releases the second address`(first: JSONValue) throws {
+  func `only a change of ipFamilyPolicy adds or releases the second cluster IP`(first: JSONValue)
+    throws
+  {
     var cluster = try cluster()
     let created = try cluster.create(.service, service(["ipFamilies": [first]]))
     let address = try #require(created.at("spec.clusterIP"))

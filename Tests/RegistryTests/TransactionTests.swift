@@ -6,7 +6,7 @@ import Registry
 import Testing
 
 @Suite struct `Registry transactions` {
-  @Test func `a new object gets uid, time, generation and status`() throws {
+  @Test func `a new object gets a UID, creationTimestamp, generation and status`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     #expect(pod.at("apiVersion") == "v1")
@@ -21,7 +21,7 @@ import Testing
     #expect([8, 13, 18, 23].allSatisfy { uid[$0] == UInt8(ascii: "-") })
   }
 
-  @Test func `a create compares the key and the namespace`() throws {
+  @Test func `a create is conditional on an absent key and an unchanged namespace`() throws {
     var cluster = ClusterHistory()
     let transaction = try cluster.commit(.create(.pod, podManifest.members))
     #expect(

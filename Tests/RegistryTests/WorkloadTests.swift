@@ -62,7 +62,7 @@ import Testing
         == ["status.availableReplicas"])
   }
 
-  @Test func `a template's defaults do not depend on who writes them`() throws {
+  @Test func `a pod template gets the same defaults in a Deployment and in a ReplicaSet`() throws {
     var cluster = ClusterHistory()
     let first = try cluster.create(.deployment, deployment)
     var set = deployment.with("metadata.name", "web-1")
@@ -130,7 +130,8 @@ import Testing
     #expect(cluster.rejection(of: .create(.event, copy.members)) == nil)
   }
 
-  @Test func `an existence guard holds across updates, but not across a re-creation`() throws {
+  @Test func `an existence precondition holds after an update, but not after a re-creation`() throws
+  {
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
     let guarded = WriteStep(

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 import Testing
 
-@Suite struct `The final check of a write` {
+@Suite struct `Validation of keys and values just before a write` {
   private func put(_ key: StoreKey, _ json: JSONObject) throws {
     var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
     _ = try ObjectRegistry(writer: "t").transaction(
@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test(arguments: ["", "a/b", "a/\u{301}", "a/grants"])
-  func `a raw key that does not parse back is rejected`(node: String) {
+  func `a store key that could not be parsed again is rejected`(node: String) {
     #expect(throws: WriteRejection.self) { try put(.desiredPod(node: node, uid: "u"), nested(2)) }
   }
 
@@ -39,7 +39,7 @@ import Testing
     #expect(cluster.current(pod)?.at("status.observedGeneration") == wide)
   }
 
-  @Test func `a raw value that does not parse back is rejected`() throws {
+  @Test func `a value that could not be parsed again is rejected`() throws {
     let key = StoreKey.desiredPod(node: "n", uid: "u")
     try put(key, nested(256))
     #expect(throws: WriteRejection.self) { try put(key, nested(257)) }

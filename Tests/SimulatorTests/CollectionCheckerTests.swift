@@ -6,7 +6,7 @@ import Testing
 
 @testable import Simulator
 
-@Suite struct `The rule of one object per collection in a revision` {
+@Suite struct `The invariant that a revision changes one object of each kind` {
   private func object(
     _ kind: Kind, _ name: String, in namespace: String = "v", created: Int64 = 3,
     _ members: JSONObject.Member...
@@ -68,7 +68,7 @@ import Testing
     #expect(violation(charge("a"), changed, charge("b"), charge("c")) == nil)
   }
 
-  @Test func `several quotas must not change in one revision unless they are charged`() {
+  @Test func `several quotas may change in one revision only to count a written object`() {
     let created = step(nil, object(.pod, "x"))
     let wrong = "two quotas change at once, and /registry/resourcequotas/v/b is not just charged"
     // No object that the quotas count was written.

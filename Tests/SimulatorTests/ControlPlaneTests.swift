@@ -73,9 +73,9 @@ import Testing
 
 // The search takes minutes without optimization, so only `.ci/whole` runs it.
 #if PLANTED_BUGS && !DEBUG
-  @Suite struct `A planted bug` {
+  @Suite struct `Deliberately injected bugs in the control plane` {
     @Test(arguments: ControlPlaneSimulation.plantedBugs)
-    func `the general scenarios detect each planted bug`(name: String) {
+    func `the random simulations detect each injected bug`(name: String) {
       var options = ControlPlaneSimulation.Options()
       options.plantBug(name)
       let found = (UInt64(1)...600).contains { seed in

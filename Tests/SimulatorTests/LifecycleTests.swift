@@ -1,7 +1,7 @@
 import Simulator
 import Testing
 
-@Suite struct `The lifecycle simulation` {
+@Suite struct `The simulation of cluster joins, upgrades and restores` {
   @Test func `a seed has the same trace in every run`() {
     let report = LifecycleSimulation.run(seed: 1)
     #expect(report.violations == [])

@@ -4,7 +4,9 @@ import Testing
 /// A simulation that accepts anything would pass every seed.
 @Suite struct `Deliberately corrupted data for members or clients` {
   @Test(arguments: StoreSimulation.EnvironmentBug.allCases)
-  func `the simulation detects each kind of sabotage`(sabotage: StoreSimulation.EnvironmentBug) {
+  func `the simulation detects each kind of injected corruption`(
+    sabotage: StoreSimulation.EnvironmentBug
+  ) {
     let caught = (UInt64(1)...60).contains { seed in
       !StoreSimulation.run(seed: seed, misbehavior: sabotage).violations.isEmpty
     }

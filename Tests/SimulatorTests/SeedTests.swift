@@ -2,7 +2,7 @@ import Foundation
 @testable import Simulator
 import Testing
 
-@Suite struct `Real members under seeded faults` {
+@Suite struct `Store members under seeded faults` {
   /// The seeds to run, which `KEELSON_SEEDS=first-last` overrides. CI runs many more in an
   /// optimized build, which is ten times faster.
   static let seeds: ClosedRange<UInt64> = {

@@ -10,7 +10,7 @@ private let write = TxnRequest(success: [
 ])
 private let id = StoreCallID(1)
 
-@Suite struct `Store events for components` {
+@Suite struct `Store results as delivered to control plane components` {
   /// Returns the component's event when its only member responds with `result`.
   private func event(
     to call: StoreCall, _ result: Result<Bytes, CallFailure>

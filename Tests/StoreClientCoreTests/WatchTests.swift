@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a watch moves from a member that timed out once another one responds`(isCreated: Bool)
+  func `a watch leaves a member that timed out as soon as another member responds`(isCreated: Bool)
     throws
   {
     var harness = ClientCoreHarness()

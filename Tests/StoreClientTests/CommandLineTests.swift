@@ -335,7 +335,9 @@ private final class RecordedConsole: Sendable {
     #expect(none.1?.endpoints == ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"])
   }
 
-  @Test func `the client file's certificates are used with its own or any TLS endpoints`() throws {
+  @Test func `the client file's certificates are used for its endpoints and any TLS endpoint`()
+    throws
+  {
     let plain = try configuration("--endpoints=http://g:4", file: file)
     #expect(plain.1?.credentials == StoreCredentials())
     let secure = try configuration("--endpoints=https://g:4", file: file)

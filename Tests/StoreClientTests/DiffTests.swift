@@ -98,7 +98,7 @@ import Testing
   }
 
   @Test(arguments: 0..<UInt64(20))
-  func `the updates of a watch produce the same rows as a new comparison`(seed: UInt64) {
+  func `applying watch events produces the same rows as a full comparison`(seed: UInt64) {
     var random = PRNG(seed: seed)
     let target = seed % 2 == 0 ? prefixes : .allNodes
     let names = ["heartbeat", "desired/pods/p", "actual/pods/p", "desired/k", "actual/k"]
@@ -119,7 +119,7 @@ import Testing
   }
 }
 
-@Suite struct `The local store` {
+@Suite struct `Finding a store on the local host` {
   private func find(listening ports: [UInt16], hasFile: Bool = false, directory: String = "")
     throws -> LocalStoreFinder
   {
@@ -130,7 +130,7 @@ import Testing
     return try LocalStoreFinder(on: host, timeout: .zero)
   }
 
-  @Test func `port 2379 is used only if there is no sign of another store`() throws {
+  @Test func `port 2379 is used only if no Keelson store is configured or listening`() throws {
     let plain = try find(listening: [2379])
     #expect(plain.endpoints == ["127.0.0.1:2379"] && plain.notice != nil)
     let members = ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"]

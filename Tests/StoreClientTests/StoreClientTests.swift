@@ -111,7 +111,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
   }
 }
 
-@Suite struct `StoreCaller for components` {
+@Suite struct `The executor of a component's store calls` {
   private let range = StoreCall.range(RangeRequest(key: "k"))
 
   @Test func `StoreEffectExecutor delivers responses on the event loop until it is closed`() throws

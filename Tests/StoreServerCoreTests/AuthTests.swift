@@ -10,7 +10,7 @@ import Testing
   private let root = ClientIdentity.token("root")
   private let app = ClientIdentity.token("app")
 
-  @Test func `roles cannot be added while a member has an older format`() throws {
+  @Test func `roles cannot be added while a member supports only an older log format`() throws {
     let old = NodeID(0x1003)
     let cluster = try TestCluster(3) { if $0.id == old { $0.format = 2 } }
     _ = try cluster.awaitLeader()

@@ -134,7 +134,7 @@ private struct CompactionDriver {
   }
 
   /// etcd's compactors also keep sampling while they are paused.
-  @Test func `a new leader compacts by the revision ages that it sampled as a follower`() {
+  @Test func `a new leader compacts using the revision times that it recorded as a follower`() {
     var driver = CompactionDriver(.periodic(retention: .seconds(100)))
     driver.mayCompact = false
     driver.run(until: .seconds(1000), tick: .seconds(1))

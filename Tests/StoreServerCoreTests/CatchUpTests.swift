@@ -133,7 +133,9 @@ import Testing
 }
 
 @Suite struct `Catch-up of a new member` {
-  @Test func `a new member delays its status, and then reports that it has no leader`() throws {
+  @Test func `a new member without a leader responds to a status request only after a delay`()
+    throws
+  {
     let cluster = try TestCluster()
     for other in cluster.ids.dropFirst() { try cluster.kill(other) }
     let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
@@ -144,7 +146,7 @@ import Testing
   }
 }
 
-@Suite struct `The applied mark` {
+@Suite struct `The saved ID of the last applied entry` {
   private let older = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let newer = AppliedEntryMark(EntryID(term: Term(3), index: LogIndex(10)))
 

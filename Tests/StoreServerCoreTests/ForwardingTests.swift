@@ -140,7 +140,7 @@ import WAL
     #expect(pending.contains(number))
   }
 
-  @Test func `a command of a previous process does not complete a current write`() throws {
+  @Test func `a write from before a member's restart is not mistaken for a new write`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })

@@ -44,7 +44,7 @@ import Testing
 
   // MARK: - Routes
 
-  @Test func `every method of etcd but RangeStream has a route under both prefixes`() throws {
+  @Test func `every etcd method except RangeStream has a route under /v3 and /v3beta`() throws {
     let routed = Set(GatewayRoute.paths.map(\.method))
     let others = MethodPath.allCases.filter {
       !routed.contains($0) && !$0.rawValue.hasPrefix("/keelsonpb.")
@@ -91,7 +91,9 @@ import Testing
     }
   }
 
-  @Test func `a unary body is one message, and a stream's body is one per object`() throws {
+  @Test func `a unary request body is one message, and a streaming one has one per JSON object`()
+    throws
+  {
     for body in ["", " \n", "null", "{} ignored"] { #expect(try range(body) == RangeRequest()) }
     let keepAlive = try route("/v3/lease/keepalive")
     #expect(try keepAlive.decodeMessages(in: "") == [])

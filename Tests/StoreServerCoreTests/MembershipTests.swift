@@ -106,7 +106,9 @@ import Testing
     #expect(response.header?.revision == revision + StoreMember.skippedRevisions)
   }
 
-  @Test func `a follower with a rolled-back disk requests its replacement`() throws {
+  @Test func `a follower whose disk was rolled back stops and reports that it must be replaced`()
+    throws
+  {
     let (cluster, leader, followers) = try running()
     // A second cluster with the same seed provides a copy of this cluster's current disks.
     let older = try running().cluster.node(followers[0]).disk

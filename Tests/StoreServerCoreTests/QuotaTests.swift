@@ -5,7 +5,7 @@ import Testing
 
 @testable import StoreServerCore
 
-@Suite struct `The quota of a node` {
+@Suite struct `The store quota of each Kubernetes node` {
   private static let quota = 4 << 20
   private let node = ClientIdentity(commonName: "n1", organizations: ["node"])
   private let value = Bytes([UInt8](repeating: 1, count: 30_000))

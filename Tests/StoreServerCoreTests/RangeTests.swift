@@ -8,7 +8,7 @@ import WAL
 
 @testable import StoreServerCore
 
-@Suite struct `Ranges that take several steps` {
+@Suite struct `Large ranges that are processed incrementally` {
   private func filled(
     keys: Int = 3000, _ change: (inout MemberLimits) -> Void = { _ in }
   ) throws -> (cluster: TestCluster, id: NodeID) {

@@ -225,7 +225,9 @@ import WAL
     #expect(roles.revision == 1)
   }
 
-  @Test func `any member that is configured with the roles proposes them`() throws {
+  @Test func `the initial roles are applied even if only one member is configured with them`()
+    throws
+  {
     for position in 0..<3 {
       let cluster = try TestCluster(3) { configuration in
         if configuration.id == NodeID(0x1001 + UInt64(position)) {

@@ -7,7 +7,7 @@ import Testing
 
 @testable import StoreServer
 
-@Suite struct `The applied mark file` {
+@Suite struct `The file with the ID of the last applied entry` {
   private let directory = "/tmp/keelson-mark-\(Machine.processID)-\(Machine.randomUInt64())"
   private let mark = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let later = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(10)))

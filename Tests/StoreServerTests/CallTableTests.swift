@@ -5,7 +5,7 @@ import StoreServer
 import StoreServerCore
 import Testing
 
-@Suite struct `The call table` {
+@Suite struct `The table of a store member's open gRPC calls` {
   private static let first = RequestOrigin(connection: 7, stream: 1)
   private static let second = RequestOrigin(connection: 7, stream: 3)
 

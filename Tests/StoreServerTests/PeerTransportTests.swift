@@ -134,7 +134,7 @@ import Testing
     third.close()
   }
 
-  @Test func `frames queued before a peer connects follow the frame sent on connection`()
+  @Test func `the first frame for a new connection is sent before frames queued earlier`()
     throws
   {
     let cluster = try Cluster()

@@ -11,7 +11,7 @@ import Testing
     SourceFile(path: path, text: text)
   }
 
-  @Test func `messages and pages use standard terms`() {
+  @Test func `nonstandard terms in identifiers, messages and documentation are violations`() {
     #expect(Rules.retiredIdentifiers(file("let podFolders = 1  // a remedy")).count == 2)
     #expect(Rules.retiredIdentifiers(file(#"json["folder"] = indoors  // `--folder`"#)).isEmpty)
     #expect(Rules.wording(file(#"fail("cannot read the folder")"#)).count == 1)

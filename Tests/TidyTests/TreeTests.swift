@@ -25,7 +25,9 @@ import Testing
     #expect(table.contains { $0.name == "Raft" && $0.isPure && $0.imports == ["Base"] })
   }
 
-  @Test func `every annotation, label and container variable has a permission`() throws {
+  @Test func `every Keelson annotation, label and container variable is in the permission table`()
+    throws
+  {
     let table = try #require(sources.first { $0.path.hasSuffix("/ExtensionKeyPermission.swift") })
     let listed = Set(
       table.lines.joined(separator: " ").split { " \"".contains($0) }.map(String.init))

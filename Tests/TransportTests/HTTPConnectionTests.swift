@@ -87,7 +87,9 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(peer.channels.count == 2 && peer.received.count == 2)
   }
 
-  @Test func `requests fail over on 503 and retry the server of a reused connection last`() throws {
+  @Test func `requests fail over on 503, and a server that closed its connection is tried last`()
+    throws
+  {
     let first = try ScriptedPeer([.send(unavailable), .send(unavailable)], loop)
     let second = try ScriptedPeer([.send(ok), .send(ok), .close(""), .send(unavailable)], loop)
     #expect([enqueue(first, second), enqueue(first, second)] == [.success("ok"), .success("ok")])

@@ -234,7 +234,7 @@ import Transport
   }
 
   /// RFC 9112 §3.2.2: servers must accept the absolute form that clients send to proxies.
-  @Test func `an absolute target is treated as its path, and OPTIONS * addresses the server`()
+  @Test func `an absolute URL is accepted as the request target, and so is * for OPTIONS`()
     throws
   {
     let server = try EchoServer(loop: EventLoop())

@@ -165,7 +165,9 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `a sector of the previous generation is not accepted as log data`() throws {
+  @Test func `a sector left over from a segment file's previous use is not read as log data`()
+    throws
+  {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]
     #expect(fixture.previous.count == original.count)
@@ -177,7 +179,8 @@ struct RecycledSegmentFixture {
     }
   }
 
-  @Test func `previous-generation data from a sector to the end is treated as a torn tail`() throws
+  @Test func `leftover data of a reused segment file after any sector is treated as a torn tail`()
+    throws
   {
     let fixture = try RecycledSegmentFixture()
     let original = fixture.driven.disk[fixture.name]

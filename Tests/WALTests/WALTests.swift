@@ -105,7 +105,7 @@ struct DrivenLog {
     #expect(recovery.entries == (34...40).map { entry($0, bytes: 700) })
   }
 
-  @Test func `a checkpoint turns old segments into spares that are reused`() throws {
+  @Test func `a checkpoint releases old segment files for reuse`() throws {
     var driven = try DrivenLog()
     let state = HardState(term: Term(1), vote: NodeID(2))
     try driven.write([entry(1)], state)
@@ -120,7 +120,7 @@ struct DrivenLog {
     #expect(recovery.hardState == state)
   }
 
-  @Test func `a spare segment is filled completely with short writes`() throws {
+  @Test func `a spare segment file is filled with zeros in writes of limited size`() throws {
     var driven = try DrivenLog(.init(segmentBytes: 200 << 10, spareStepBytes: 80 << 10))
     try driven.write([entry(1, bytes: 120 << 10)])
     var end: UInt64 = 80 << 10
@@ -168,8 +168,7 @@ struct DrivenLog {
     #expect(recovery.entries == [entry(101, term: 4)])
   }
 
-  @Test func `recovery discards entries that conflict with a snapshot whose reset was lost`() throws
-  {
+  @Test func `recovery discards log entries that conflict with a newer snapshot`() throws {
     var driven = try DrivenLog()
     try driven.write((1...9).map { entry($0) })
     let recovery = try driven.recover(EntryID(term: Term(2), index: LogIndex(5)))

@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func `a session stays open for arbitrary client data on its channels`() throws {
+  @Test func `random client data on any channel does not close the session`() throws {
     let driver = try driver("v5.channel.k8s.io")
     let pieces: [Bytes] = [
       "{", "}", "\"Width\":", ",\"Height\":", "-1", "99999999", "\0", Bytes([255]),

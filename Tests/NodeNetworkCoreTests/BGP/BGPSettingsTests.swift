@@ -12,7 +12,7 @@ import Testing
     "", "=", "192.0.2.1", "192.0.2.1=0", "192.0.2.1=23456", "192.0.2.1=4294967295", "192.0.2.1=1=2",
     "192.0.2.1=1;", "192.0.2.1=1\n", "router=1", "127.0.0.1=1", "224.0.0.1=1", "fe80::1=1",
   ])
-  func `anything but a unicast address and an AS number is rejected`(text: String) {
+  func `a peer that is not a unicast address with an AS number is rejected`(text: String) {
     #expect(BGPPeer(text) == nil)
   }
 }

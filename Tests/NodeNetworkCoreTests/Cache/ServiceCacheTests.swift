@@ -46,8 +46,7 @@ import Testing
     return Set(cached.takeUpdatedRecords(for: [:]).changes)
   }
 
-  @Test mutating func `a write costs only the size of the change, and the file size stays bounded`()
-  {
+  @Test mutating func `a change writes only its own data, and the file size stays bounded`() {
     var expected = (0..<5000).map { slice($0, 100) }
     let fullSize = save(expected)
     var (random, written) = (PRNG(seed: 1), 0)
@@ -62,7 +61,7 @@ import Testing
     #expect(load(file) == Set(expected))
   }
 
-  @Test mutating func `corruption of any byte yields an earlier state or nothing`() {
+  @Test mutating func `a cache with any corrupt byte loads as an earlier state or not at all`() {
     save([slice(1, 100)])
     let firstBlockEnd = file.count
     save([slice(1, 101)])

@@ -3,7 +3,7 @@ import DNS
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The DNS budgets of a namespace` {
+@Suite struct `DNS query limits for each namespace` {
   private let server = ServerUnderTest()
   private let web = Question(name("web.br.svc.cluster.local"), .a)
 

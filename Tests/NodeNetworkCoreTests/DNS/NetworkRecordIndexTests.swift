@@ -7,7 +7,7 @@ import Testing
 @testable import NodeNetworkCore
 
 /// The zone's answers themselves are checked with dig, in Tests/EndToEnd/network/names.
-@Suite struct `The index of names` {
+@Suite struct `The index of cluster DNS names` {
   func change(_ random: inout PRNG) -> NetworkChange {
     func pick<Value>(_ values: Value...) -> Value { values[random.randomBelow(values.count)] }
     let service = ServiceName(namespace: pick("x", "y"), name: pick("a", "b"))
@@ -31,7 +31,9 @@ import Testing
     return names.map { zone.answer(Question(name($0), .any)) }
   }
 
-  @Test func `incremental changes, a full list and the saved copy give the same answers`() throws {
+  @Test func `the index is the same whether built from changes, a full list or its saved file`()
+    throws
+  {
     var random = PRNG(seed: 10)
     var index = ServerUnderTest().core.zone.index
     var store = Dictionary(uniqueKeysWithValues: index.records.map { ($0.key, $0) })
@@ -65,7 +67,7 @@ import Testing
     #expect(server.answers.map { $0.records.flatMap(\.data.names) } == [names, names])
   }
 
-  @Test func `the parent names of a pod's reverse name exist`() {  // RFC 8020
+  @Test func `parent domains of a pod's reverse DNS name do not return NXDOMAIN`() {  // RFC 8020
     let zone = ServerUnderTest().core.zone
     func answer(_ text: String) -> Answer? {
       zone.answer(Question(name(text + ".in-addr.arpa"), .ns))
@@ -77,7 +79,7 @@ import Testing
     for foreign in ["10", "245.10", "x.244.10"] { #expect(answer(foreign) == nil) }
   }
 
-  @Test func `a reverse name maps to exactly one IP range`() {
+  @Test func `a reverse DNS name maps to exactly one IP range`() {
     let ranges = ["2.0.192.in-addr": "192.0.2.0/24", "1.D.f.ip6": "fd10::/12", "ip6": "::/0"]
     for (text, range) in ranges { #expect(name(text + ".arpa").reversedRange == IPRange(range)) }
     let long = String(repeating: "0.", count: 33) + "ip6"
@@ -86,7 +88,7 @@ import Testing
     }
   }
 
-  @Test func `a saved copy that is truncated or modified anywhere is rejected`() {
+  @Test func `a saved index that is truncated or modified anywhere is rejected`() {
     let copy = ServerUnderTest().core.zone.index.encoded()
     for offset in 0..<copy.count {
       var changed = copy.array
@@ -96,7 +98,7 @@ import Testing
     }
   }
 
-  @Test func `every unusual name in the cluster domain gets an answer`() {
+  @Test func `random names in the cluster domain always get a conclusive answer`() {
     let fragments = [
       "svc", "pod", "dns", "br", "web", "_", "_tcp", "-", "--", "1-2-3-4", "é", "\0",
     ]

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeNetworkCore
 
-@Suite struct `Search expansion` {
+@Suite struct `Server-side expansion of the DNS search list` {
   static let searches = [
     "br.svc.cluster.local", "svc.cluster.local", "cluster.local", "lan", "own",
   ]
@@ -55,7 +55,7 @@ import Testing
     #expect(savedCount > 500)
   }
 
-  @Test func `only the first step of the client's own search is expanded`() {
+  @Test func `only a query for the first domain of the client's search list is expanded`() {
     let table: [(String, ResponseCode)] = [
       ("search br.svc.cluster.local\noptions ndots:3", .noError),
       ("search br.svc.cluster.local\noptions ndots:2", .noSuchName),

@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test
-  mutating func `a backend is checked from haproxy's first error until a connection succeeds`()
+  mutating func `a backend is probed after haproxy reports an error, until a connection succeeds`()
     throws
   {
     #expect(try !round(errors: 0, failure: "timed out"))

@@ -6,7 +6,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `The core of a node's ingress` {
+@Suite struct `The state machine that updates a node's ingress proxy` {
   private var core = IngressCore(node: "n1", entropy: 1)
   private var now = Instant(nanoseconds: 0)
   private let web = IngressRoute.Backend(
@@ -63,7 +63,10 @@ import Testing
     #expect(step(batch("10.0.0.1", at: 1)).endpoints == ["10.0.0.1"])
   }
 
-  @Test mutating func `without an Ingress, nothing is written and no pod has to wait`() {
+  @Test
+  mutating func
+    `without an Ingress, no endpoints are written and changes are confirmed immediately`()
+  {
     #expect(step(batch(at: 1)).endpoints == nil)
     #expect(list(hasIngress: false).endpoints == [])
     #expect(step(served).write == nil)

@@ -75,7 +75,8 @@ private struct Segment {
     }
   }
 
-  @Test func `the address does not move back if the failed node restarts before a record update`() {
+  @Test func `a failed node that restarts before the store is updated does not retake the address`()
+  {
     for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
       (segment.partitioned, segment.withoutStore, segment.hasReconciler) = (["a"], ["a"], false)
       segment.run(ticks: 2 * second)
@@ -90,7 +91,7 @@ private struct Segment {
     }
   }
 
-  @Test func `the record lists the holder first after the node that replaced it restarts`() {
+  @Test func `the store lists the original holder first again after its replacement restarts`() {
     var segment = Segment("a", "b")
     segment.partitioned = ["a"]
     segment.run(ticks: 2 * second)
@@ -100,7 +101,7 @@ private struct Segment {
     #expect(segment.holders == ["a"] && segment.record.nodes == ["a", "b"])
   }
 
-  @Test func `the first node keeps the address if it restarts within the timeout`() {
+  @Test func `the holder keeps the address if it restarts before the standbys time out`() {
     for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
       segment.elections["a"] = nil
       segment.run(ticks: 2)
@@ -119,7 +120,7 @@ private struct Segment {
   }
 
   @Test(arguments: [(["a"], "b"), (["b"], "a"), (["a", "b", "c"], "a")])
-  func `the store's record decides which node holds the IP if only heartbeats are lost`(
+  func `the node order in the store selects the holder if only heartbeats are lost`(
     partitioned: [String], holder: String
   ) {
     var segment = Segment("a", "b", "c")
@@ -128,7 +129,7 @@ private struct Segment {
     #expect(segment.holders == [holder])
   }
 
-  @Test func `two partitioned nodes that both reach the store do not update the record forever`() {
+  @Test func `two partitioned nodes that both reach the store cause only one change of holder`() {
     var segment = Segment("a", "b")
     segment.partitioned = ["a"]
     segment.run(ticks: 10 * second)

@@ -22,7 +22,7 @@ import Testing
     #expect(padded.flatMap { LoadBalancerHeartbeat($0)?.statuses ?? [] } == statuses)
   }
 
-  @Test func `an announcement is not parsed as a request, so two holders do not loop`() {
+  @Test func `an address announcement is not parsed as a request, so it gets no reply`() {
     for address in addresses {
       #expect(NeighbourRequest(.announcement(address, at: macAddress)) == nil)
     }

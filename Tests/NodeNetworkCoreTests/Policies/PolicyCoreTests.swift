@@ -3,7 +3,7 @@ import EtcdAPI
 import NodeNetworkCore
 import Testing
 
-@Suite struct `The network policy core` {
+@Suite struct `The state machine that enforces network policies on a node` {
   private var core = PolicyCore(nameServers: [], entropy: 1)
   private var now = Instant(nanoseconds: 0)
   private var cache: Bytes?
@@ -42,7 +42,8 @@ import Testing
     #expect(attach("y", at: addresses) == ["admit y"])
   }
 
-  @Test mutating func `a pod is admitted only when the tables of both IP families isolate it`() {
+  @Test
+  mutating func `a pod may start only once its policies are in the IPv4 and IPv6 kernel tables`() {
     _ = step(.start(tables: []))
     #expect(attach("x", at: addresses) == [])
     #expect(step(list(denyAll)) == ["IPv4 synchronize", "IPv6 synchronize"])
@@ -51,7 +52,8 @@ import Testing
     #expect(step(.addressesChanged(uid: "x", [])) == ["IPv4 remove", "IPv6 remove"])
   }
 
-  @Test mutating func `only isolated pods are rejected while the kernel rejects the table`() {
+  @Test
+  mutating func `if the kernel rejects the rules, only pods that a policy selects cannot start`() {
     _ = step(.start(tables: []), list(denyAll))
     #expect(attach("x", at: [addresses[0]]) == ["IPv4 synchronize"])
     _ = step(.done([.v4: .failed("no")]))
@@ -64,7 +66,8 @@ import Testing
     #expect(step(.done([.v4: .mayHaveDrifted])) == ["IPv4 synchronize"])
   }
 
-  @Test mutating func `without the store, an existing table is kept and new pods are rejected`() {
+  @Test
+  mutating func `without the store, existing kernel rules are kept and new pods cannot start`() {
     _ = step(.addressesChanged(uid: "x", addresses), .start(tables: [.v4]))
     #expect(attach("x", at: addresses) == ["admit x"])
     #expect(attach("y", at: [addresses[0].advanced(by: 1)]) == [])

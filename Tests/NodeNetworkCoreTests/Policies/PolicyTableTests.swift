@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct `The network policy table` {
   @Test(arguments: IPFamily.allCases)
-  func `the table matches the policy evaluator after every change and leaks no elements`(
+  func `the rules match the policy evaluator after every change and leak no set elements`(
     family: IPFamily
   ) {
     var outcomes: [Bool: Int] = [:]

@@ -87,7 +87,9 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...10)
-  func `changes, drift and restarts converge on the table by writing only differences`(seed: UInt64)
+  func `IPVS converges after changes, drift and restarts, and only differences are written`(
+    seed: UInt64
+  )
     throws
   {
     var random = PRNG(seed: seed)

@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `The network follower` {
+@Suite struct `The watcher of the network keys in the store` {
   private var follower = NetworkRecordWatcher(entropy: 1)
   private var now = Instant(nanoseconds: 0)
 
@@ -50,7 +50,9 @@ import Testing
     #expect(changes == [.node("brief", nil), node("moved", "b"), node("new", "a")])
   }
 
-  @Test mutating func `an acknowledgement is requested only while a drain key exists`() {
+  @Test
+  mutating func `changes need an acknowledgement only while a pod's connections are being drained`()
+  {
     func drain(at revision: Int64) -> KeyValue {
       KeyValue(key: "/network/drains/1", modRevision: revision)
     }

@@ -5,7 +5,7 @@ import NodeNetworkCore
 import Objects
 import Testing
 
-@Suite struct `The proxy core` {
+@Suite struct `The state machine of the Service proxy` {
   private var core: ProxyCore
   private var now = Instant(nanoseconds: 0)
 
@@ -128,7 +128,8 @@ import Testing
     #expect(core.report.acknowledged == 4)
   }
 
-  @Test mutating func `a drain is acknowledged only after the ingress has also applied it`() {
+  @Test
+  mutating func `a pod's drain is acknowledged only after the ingress proxy has also applied it`() {
     start()
     step(.ingressApplied(revision: 1))
     step(batch(3, at: 2, drains: true))
@@ -159,7 +160,9 @@ import Testing
   }
 
   @Test
-  mutating func `the drift check runs after pending changes, and the proxy wakes up for drains`() {
+  mutating func
+    `the drift check includes pending changes, and the proxy wakes when a drain is due`()
+  {
     #expect(start().delay == .seconds(10))
     step(batch(3, at: 2), after: .seconds(10))
     #expect(step(done).update?.services == .check([frontend: row(3)]))

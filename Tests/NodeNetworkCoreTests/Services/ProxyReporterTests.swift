@@ -4,7 +4,7 @@ import NetworkModel
 import NodeNetworkCore
 import Testing
 
-@Suite struct `A reporter with a lease` {
+@Suite struct `A status reporter that writes its key with a lease` {
   private var reporter = LeasedStatusReporter(
     ProxyReport(mode: "ipvs"), at: ProxyReport.storeKey("n1"))
   private var now = Instant(nanoseconds: 0)

@@ -25,7 +25,7 @@ import Testing
     return RoutePlan(network, mode: .ipvs, nodes: records, host: host)
   }
 
-  @Test func `a new node is routed or rejected without affecting the other nodes`() {
+  @Test func `a new node gets a route or is rejected, without affecting the other nodes`() {
     let table: [(node: String, additions: Int, problem: String?)] = [
       ("192.0.2.3 10.244.3.0/24", 1, nil), ("192.0.2.3 none", 0, nil),
       ("192.0.2.1 10.244.3.0/24", 0, nil), ("127.0.0.1 10.244.3.0/24", 0, nil),

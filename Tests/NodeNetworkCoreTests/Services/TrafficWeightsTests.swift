@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func `no connection is rejected while any group has an endpoint`() throws {
+  @Test func `traffic goes to the weighted groups that have endpoints`() throws {
     #expect(try shares("track: a=95, b=5, c=0", ["b": 1, "c": 1]) == ["b": 100, "c": 0])
     #expect(try shares("track: a=100, b=0", ["b": 2]) == ["b": 100])
     #expect(try shares("track: a=100", [:]).isEmpty)

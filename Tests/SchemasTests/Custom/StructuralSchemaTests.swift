@@ -39,7 +39,7 @@ func yaml(_ text: String) throws -> JSONObject {
   }
 
   /// The Gateway API defines its addresses this way, and kube-apiserver 1.33 names the format.
-  @Test func `errors are reported for the alternative schema that matches the value best`() throws {
+  @Test func `oneOf errors are reported for the alternative that matches the value best`() throws {
     let schema = try schema(
       """
       {a: {type: object, properties: {type: {type: string}, value: {type: string}}, oneOf: [
@@ -51,7 +51,7 @@ func yaml(_ text: String) throws -> JSONObject {
   }
 
   // These cases are described in section 3 of Fixtures/registry/extensions.md.
-  @Test func `an update may keep an invalid value, matched by key in maps and map lists`() throws {
+  @Test func `an update may keep an unchanged invalid value, also in maps and map lists`() throws {
     let schema = try schema(
       """
       {s: &s {type: string, maxLength: 2}, l: {type: array, items: *s},
@@ -79,7 +79,9 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(try check(schema, "{o: {b: 1}}", replacing: "{o: {}}") == [text])
   }
 
-  @Test func `rules run despite duplicates, and match the old items of a map list by key`() throws {
+  @Test func `CEL rules run despite duplicate items, and oldSelf is the item with the same key`()
+    throws
+  {
     let schema = try schema(
       """
       {k: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [id],
