@@ -49,7 +49,7 @@ enum RegistryBench {
         key: Bytes("/registry/pods/default/web-6d4cf56db6-\(number)"),
         modRevision: Int64(number + 5), value: json.bytes)
     }
-    var subtrees = SharedSubtrees.forAPIObjects
+    var subtrees = SubtreeInterner.forAPIObjects
     var read = 0
     let start = Machine.threadCPUTime()
     for text in texts {

@@ -13,7 +13,7 @@ import Testing
     list.pods = [DeletedPod(namespace: "shop", name: "web", uid: "u", deletedAt: now)]
     list.pods[0].containers = [DeletedPod.Container(name: "main", image: "web")]
     list.pods[0].containers[0].attempts = [attempt]
-    let lines = CommandReport.detailReport(list, now: now).text.split(separator: "\n").suffix(3)
+    let lines = CommandOutput.detailReport(list, now: now).text.split(separator: "\n").suffix(3)
     #expect(lines == ["    | red", "    | ", "    | Events:"])
   }
 }

@@ -10,7 +10,7 @@ import Testing
   init() { cache.apply(.listed([]), to: pods) }
 
   private func pod(at version: JSONValue, labels: JSONValue = ["ours": "yes"]) -> JSONValue {
-    pods.address(of: "a", in: "shop").makeObject([
+    pods.objectReference(of: "a", in: "shop").makeObject([
       "metadata": ["resourceVersion": version, "labels": labels]
     ])
   }

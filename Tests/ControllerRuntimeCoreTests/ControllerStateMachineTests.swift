@@ -24,7 +24,7 @@ private struct Reaper: Controller {
     var step = ReconcileResult()
     guard case .key(.object(let pod)) = key, cache.view[pod] != nil else { return step }
     reconciled.append(pod.name)
-    step.plans[pod.name] = [.delete(Self.pods.address(of: pod.name, in: pod.namespace))]
+    step.plans[pod.name] = [.delete(Self.pods.objectReference(of: pod.name, in: pod.namespace))]
     return step
   }
 }
@@ -34,7 +34,7 @@ private struct Reaper: Controller {
   private var now = Instant(nanoseconds: 0)
 
   private func pod(_ name: String) -> JSONValue {
-    Reaper.pods.address(of: name, in: "a").makeObject()
+    Reaper.pods.objectReference(of: name, in: "a").makeObject()
   }
 
   /// Returns the subjects of the plans that start.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Testing
 
-private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> JSONValue {
+private func share(_ text: String, _ subtrees: inout SubtreeInterner) throws -> JSONValue {
   try JSONValue(parsing: Bytes(text), sharing: &subtrees)
 }
 
@@ -15,7 +15,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   private let uid = "1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed"
 
   @Test func `a UID common to two objects is stored once`() throws {
-    var subtrees = SharedSubtrees(below: ["labels"])
+    var subtrees = SubtreeInterner(below: ["labels"])
     let first = try share(#"{"metadata":{"uid":"\#(uid)"}}"#, &subtrees)
     let second = try share(#"{"involvedObject":{"uid":"\#(uid)"}}"#, &subtrees)
     #expect(second["involvedObject"]?["uid"]?.string == uid)
@@ -25,7 +25,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   }
 
   @Test func `differently escaped forms of a string share storage`() throws {
-    var subtrees = SharedSubtrees(below: ["labels"])
+    var subtrees = SubtreeInterner(below: ["labels"])
     let values = try share(
       #"["a text with \"quotes\"","a text with \u0022quotes\u0022"]"#, &subtrees)
     #expect(values[1]?.string == #"a text with "quotes""#)
@@ -34,7 +34,7 @@ private func address(_ value: JSONValue?) -> UInt? {
 
   /// These collide in the table, which hashes only the first and last eight bytes.
   @Test func `strings that differ only in the middle stay distinct`() throws {
-    var subtrees = SharedSubtrees(below: ["labels"])
+    var subtrees = SubtreeInterner(below: ["labels"])
     let texts = ["a", "b", "a", "é"].map { "12345678\($0.utf8.count == 1 ? $0 + "." : $0)12345678" }
     for text in texts + texts.reversed() {
       #expect(try share("[\"\(text)\"]", &subtrees)[0]?.string == text)
@@ -42,7 +42,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   }
 
   @Test func `invalid UTF-8 is rejected even if a similar string is interned`() throws {
-    var subtrees = SharedSubtrees(below: ["labels"])
+    var subtrees = SubtreeInterner(below: ["labels"])
     _ = try share(#"["12345678..12345678"]"#, &subtrees)
     for wrong: [UInt8] in [[0xFF, 0xFE], [0xC3, 0x28], [0xED, 0xA0]] {
       let text = Array(#"["12345678"#.utf8) + wrong + Array(#"12345678"]"#.utf8)
@@ -58,7 +58,7 @@ private func address(_ value: JSONValue?) -> UInt? {
   @Test(arguments: [15, 16, 17, 63, 64, 65]) func `strings of any length are parsed correctly`(
     count: Int
   ) throws {
-    var subtrees = SharedSubtrees(below: ["labels"])
+    var subtrees = SubtreeInterner(below: ["labels"])
     for letter in ["x", "y", "x"] {
       let text = String(repeating: letter, count: count)
       #expect(try share(#"{"\#(text)":"\#(text)"}"#, &subtrees) == [text: .string(text)])

@@ -13,7 +13,7 @@ import Testing
   init() {
     reading.runtime = .containers
     let data: [String: Bytes] = ["zero": Bytes([97, 0, 98]), "binary": Bytes([0xFF, 0xC3, 0x28])]
-    reading.sources = [ObjectKey(.secret, namespace: "default", name: "s"): data]
+    reading.configSources = [ObjectKey(.secret, namespace: "default", name: "s"): data]
   }
 
   private func setup(_ container: String) throws -> OCIPodConfiguration {
@@ -21,7 +21,7 @@ import Testing
       {"metadata":{"name":"web"},
        "spec":{"containers":[{"name":"main","image":"web:1","command":["x"],\(container)}]}}
       """
-    return try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).setup)
+    return try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).ociConfiguration)
   }
 
   private func traits(_ container: String) throws -> ContainerLifecycleSettings {

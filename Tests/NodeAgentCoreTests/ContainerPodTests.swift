@@ -118,7 +118,8 @@ import Testing
       {"metadata":{"name":"web"},"spec":{"containers":[{"name":"main","image":"web:1",
       "env":[{"name":"A","value":"pod"}]\(extraFields)}]}}
       """
-    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: decodingContext).setup)
+    let setup = try #require(
+      try Pod(decoding: Bytes(text), uid: "u1", for: decodingContext).ociConfiguration)
     var image = UnpackedImage(id: "sha256:1")
     (image.entrypoint, image.command, image.workingDirectory) = (["entry"], ["$(A)"], "/app")
     image.environment = ["PATH=/bin", "A=image", "B=a=b"]

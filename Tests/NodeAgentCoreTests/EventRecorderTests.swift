@@ -18,8 +18,8 @@ private struct RecorderFixture {
   }
 
   /// Runs until the recorder has no more effects. Calls beyond `statuses` succeed.
-  mutating func calls(respondingWith statuses: [Int?] = []) -> [APICall] {
-    var calls: [APICall] = []
+  mutating func calls(respondingWith statuses: [Int?] = []) -> [APIServerRequest] {
+    var calls: [APIServerRequest] = []
     while let effect = effects.popLast() {
       switch effect {
       case .wake(let due):
@@ -39,7 +39,7 @@ private struct RecorderFixture {
   }
 }
 
-extension APICall {
+extension APIServerRequest {
   fileprivate subscript(name: String) -> JSONValue? { (try? JSONValue(parsing: body))?[name] }
 }
 

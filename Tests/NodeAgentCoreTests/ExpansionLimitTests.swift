@@ -25,8 +25,9 @@ import Testing
     let sources = [key: ["key": Bytes(Self.large)]]
     var reading = PodDecodingContext()
     reading.runtime = .containers
-    reading.sources = sources
-    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u", for: reading).setup)
+    reading.configSources = sources
+    let setup = try #require(
+      try Pod(decoding: Bytes(text), uid: "u", for: reading).ociConfiguration)
     var image = UnpackedImage(id: "")
     image.command = ["true"]
     do throws(PodError) {

@@ -35,7 +35,7 @@ import Testing
     let volumes = try PodVolumeSet(CoreV1.Pod(value: pod), name: name)
     let tokens = volumes.tokens.map { ($0, "\($0.account) \($0.expirationSeconds)") }
     return try volumes.desiredContents(
-      sources: sources.filter { volumes.sources.contains($0.key) },
+      sources: sources.filter { volumes.configSources.contains($0.key) },
       tokens: Dictionary(uniqueKeysWithValues: tokens),
       fields: PodFieldResolver(
         pod: CoreV1.Pod(value: pod), uid: "u", decodingContext: PodDecodingContext()),

@@ -51,7 +51,8 @@ import Testing
     var gauge = PressureTracker(settings)
     for row in rows {
       gauge.update(resources(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
-      #expect(gauge.metThresholds.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
+      #expect(
+        gauge.metThresholds.map(\.terminationSettings.graceSecondsMax) == row.graces, "\(row)")
       #expect(gauge.pressures.contains(.memory) == row.isPressed, "\(row)")
     }
     var uncounted = PressureTracker(settings)
@@ -83,7 +84,7 @@ import Testing
     }
     func metThreshold(_ signal: PressureSignal) -> MetEvictionThreshold {
       MetEvictionThreshold(
-        signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+        signal: signal, threshold: 100 << 20, available: 5 << 10, terminationSettings: .immediate)
     }
     for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
       var evicted: [String] = []

@@ -14,7 +14,7 @@ import Testing
     try Files.makeDirectory(path)
     let status = try Files.status(path)
     directory = ProjectedDirectory(
-      path: path, owners: VolumeOwnership(root: status.owner, sharedGroup: status.group))
+      path: path, ownership: VolumeOwnership(root: status.owner, sharedGroup: status.group))
   }
 
   deinit { try? Mounts.removeTree(path) }
@@ -78,7 +78,7 @@ import Testing
       try Files.replace(file, with: "", mode: 0o600)
       try Files.removeTree(path + "/link")
       try HostPathVolume(HostPath(path + "/host", .directory, groupChange: policy))
-        .ensureVolume(linkedAt: path + "/link", group: directory.owners.group)
+        .ensureVolume(linkedAt: path + "/link", group: directory.ownership.group)
       return try Files.status(file).mode
     }
     #expect(modes == [0o660, 0o600, 0o660, 0o600])

@@ -8,7 +8,7 @@ import Testing
 @Suite struct `Converting JSON text to protobuf` {
   private static let kinds = Schema.kubernetes.types.indices.filter {
     Schema.kubernetes.types[$0].hasProtobuf && !Schema.kubernetes.types[$0].kinds.isEmpty
-      && Schema.kubernetes.types[$0].form == .fields
+      && Schema.kubernetes.types[$0].jsonForm == .fields
   }
 
   private func reference(_ json: Bytes, _ typeIndex: Int) throws -> Bytes? {
@@ -123,7 +123,7 @@ private struct ObjectGenerator {
   }
 
   private mutating func value(_ type: TypeSchema, depth: Int) -> JSONValue {
-    switch type.form {
+    switch type.jsonForm {
     case .fields: object(type, depth: depth)
     case .quantity: pick(["500m", "1Gi", 3])
     case .intOrString: pick(["http", 80])

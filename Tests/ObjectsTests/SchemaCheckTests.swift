@@ -215,7 +215,7 @@ import Testing
   /// A generated value matches its type. An additional field is reported, and is pruned.
   @Test func `generated values of every type are valid`() throws {
     var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 21))
-    for type in schema.types where type.form == .fields {
+    for type in schema.types where type.jsonForm == .fields {
       let object = generator.object(type, depth: 5)
       let problems = SchemaValidator.problems(in: object, type: type)
       #expect(problems.isEmpty, "\(type.name): \(problems)")

@@ -10,7 +10,7 @@ import Testing
     #expect(schema.types.count == 664)
     #expect(schema.types.reduce(0) { $0 + $1.fields.count } == 2776)
     #expect(schema.type("core.v1.Nothing") == nil)
-    #expect(schema.types.allSatisfy { $0.form == .fields || $0.fields.isEmpty })
+    #expect(schema.types.allSatisfy { $0.jsonForm == .fields || $0.fields.isEmpty })
   }
 
   @Test func `every type that a field references exists`() {
@@ -25,7 +25,9 @@ import Testing
     let container = try #require(schema.type("core.v1.Container"))
     #expect(container.shortName == "Container")
     let name = try #require(container.field("name"))
-    #expect(name.isRequired && !name.isPointer && name.type == .string && name.wire == .number(1))
+    #expect(
+      name.isRequired && !name.isPointer && name.type == .string
+        && name.protobufLocation == .number(1))
     #expect(name.defaultValue == "")
     let env = try #require(container.field("env"))
     #expect(env.type == .list(.object("core.v1.EnvVar")) && env.list == .map(keys: ["name"]))
@@ -50,13 +52,13 @@ import Testing
     #expect(deployment.field("replicas")?.type == .int32)
     #expect(deployment.field("replicas")?.isPointer == true)
     #expect(deployment.field("strategy")?.patch.retainsKeys == true)
-    #expect(schema.type("resource.Quantity")?.form == .quantity)
-    #expect(schema.type("meta.v1.MicroTime")?.form == .microTime)
+    #expect(schema.type("resource.Quantity")?.jsonForm == .quantity)
+    #expect(schema.type("meta.v1.MicroTime")?.jsonForm == .microTime)
     #expect(schema.type("core.v1.Secret")?.field("data")?.type == .map(.bytes))
     #expect(schema.type("meta.v1.LabelSelector")?.isAtomic == true)
     #expect(
-      schema.type("core.v1.Volume")?.field("emptyDir")?.wire == .nested([2, 2]))
-    #expect(schema.type("core.v1.Pod")?.field("kind")?.wire == .envelope)
+      schema.type("core.v1.Volume")?.field("emptyDir")?.protobufLocation == .nested([2, 2]))
+    #expect(schema.type("core.v1.Pod")?.field("kind")?.protobufLocation == .envelope)
     #expect(
       schema.type("certificates.v1.CertificateSigningRequestSpec")?.field("usages")?.allowed
         .contains("client auth") == true)
@@ -74,7 +76,7 @@ import Testing
   @Test func `the stored kinds are sorted and have schema types`() {
     let named: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
     #expect(named.allSatisfy(Kind.all.contains) && Kind.all == Kind.all.sorted())
-    #expect(Kind.all.allSatisfy { Schema.kubernetes.type(of: $0)?.form == .fields })
+    #expect(Kind.all.allSatisfy { Schema.kubernetes.type(of: $0)?.jsonForm == .fields })
     #expect(Kind.deployment.apiVersion == "apps/v1" && Kind.deployment.isNamespaced)
     #expect(Kind.lease.apiVersion == "coordination.k8s.io/v1")
     #expect(Kind.pod.apiVersion == "v1" && !Kind.node.isNamespaced)

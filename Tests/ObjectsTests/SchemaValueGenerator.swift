@@ -46,7 +46,7 @@ struct SchemaValueGenerator {
 
   private mutating func namedValue(_ name: String, _ field: FieldSchema, depth: Int) -> JSONValue {
     guard let type = schema.type(name) else { return .null }
-    switch type.form {
+    switch type.jsonForm {
     case .fields: return .object(object(type, depth: depth))
     case .quantity: return .string(["1", "500m", "64Mi", "1e3", "-2.5G"][random.randomBelow(5)])
     case .intOrString: return random.randomBelow(2) == 0 ? 80 : "http"

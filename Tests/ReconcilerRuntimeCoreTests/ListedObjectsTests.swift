@@ -118,7 +118,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       "c","resources":{"requests":{"cpu":"100m","memory":"1Gi"}},"ports":[{"hostPort":80}]}]},\
       "status":{"phase":"Failed","conditions":[{"type":"Ready","status":"True"}]}}
       """)
-    let subtrees = Guarded(SharedSubtrees.forAPIObjects)
+    let subtrees = Guarded(SubtreeInterner.forAPIObjects)
     var random = PRNG(seed: 11)
     var decoded = 0
     for _ in 0..<3000 {

@@ -19,8 +19,8 @@ private struct UsageRequester: Reconciler {
 
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
   {
-    guard context.usage != nil else {
-      return .requestingUsage(PodMetricsRequest(namespace: "a", selector: .everything))
+    guard context.podMetrics != nil else {
+      return .requestingPodMetrics(PodMetricsRequest(namespace: "a", selector: .everything))
     }
     let count = (context.savedState as? Int ?? 0) + 1
     context.savedState = count

@@ -19,7 +19,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
   private func read(
     _ kv: KeyValue, keepsText: Bool = false, asText kinds: Set<Kind> = []
   ) throws -> StoredObject {
-    var subtrees = SharedSubtrees.forAPIObjects
+    var subtrees = SubtreeInterner.forAPIObjects
     return try StoredObject(
       decoding: kv, keepsText: keepsText, asText: kinds, sharing: &subtrees)
   }

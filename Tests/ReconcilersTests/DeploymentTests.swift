@@ -173,7 +173,9 @@ import Testing
     #expect(set["spec"]?["template"]?["metadata"]?["labels"] == labels)
     #expect(set["spec"]?["template"]?["spec"] == template("v1")["spec"])
     #expect(
-      plan.steps.first?.guards == [.unchanged(deployment(3, [(["spec", "minReadySeconds"], 5)]))])
+      plan.steps.first?.preconditions == [
+        .unchanged(deployment(3, [(["spec", "minReadySeconds"], 5)]))
+      ])
     #expect(plan.steps.first?.event?.reason == "ScalingReplicaSet")
     #expect(
       plan.steps.first?.event?.message == "Scaled up replica set \(meta.name) from 0 to 3")
@@ -223,7 +225,7 @@ import Testing
       [deployment, set("new", "v1", 4, revision: 2, of: 4, created: 9)]
         + [set("old", "v0", 2, revision: 1, of: 4, unready)] + pods(of: "new", 4) + oldPods)
     let step = plan.steps.first { $0.event?.message.contains("set old from 2 to 0") == true }
-    #expect(step?.guards == [.unchanged(deployment)] + oldPods.map { .unchanged($0) })
+    #expect(step?.preconditions == [.unchanged(deployment)] + oldPods.map { .unchanged($0) })
   }
 
   /// Objects from earlier versions lack fields that are now defaulted.

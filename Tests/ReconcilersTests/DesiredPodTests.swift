@@ -119,6 +119,6 @@ import Testing
     }
     scenario.put(podObject("p", node: "n1", spec: ["volumes": .array(volumes)]))
     #expect(desiredField("claims", &scenario)?.object?.count == 140)
-    #expect(scenario.committed.allSatisfy { $0.guards.count < 128 })
+    #expect(scenario.committed.allSatisfy { $0.preconditions.count < 128 })
   }
 }

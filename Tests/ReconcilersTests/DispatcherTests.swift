@@ -20,7 +20,7 @@ import Testing
     let plan = scenario.plan(dispatcher, .key(desiredKey))
     let namespace = StepPrecondition.unchangedOrAbsent(
       ObjectKey(.namespace, name: "default"), in: scenario.view)
-    #expect(plan.steps.map(\.guards) == [[.unchanged(pod), namespace]])
+    #expect(plan.steps.map(\.preconditions) == [[.unchanged(pod), namespace]])
     try scenario.apply(plan.steps[0])
     let desired = try #require(scenario.view[desiredKey])
     #expect(desired.json["spec"] == pod.json["spec"])
@@ -76,7 +76,8 @@ import Testing
     let pod = podObject("p", node: "n1", spec: ["nodeSelector": ["disk": "ssd"]])
     scenario.put(pod)
     let node = try #require(scenario.view[ObjectKey(.node, name: "n1")])
-    #expect(scenario.plan(dispatcher, .key(desiredKey)).steps[0].guards.contains(.unchanged(node)))
+    #expect(
+      scenario.plan(dispatcher, .key(desiredKey)).steps[0].preconditions.contains(.unchanged(node)))
     scenario.runUntilIdle()
     #expect(scenario.view[desiredKey]?.json["node"] == ["labels": labels])
     #expect(scenario.view[.desiredPod(node: "n1", uid: "uid-q")]?.json["node"] == nil)
@@ -148,7 +149,7 @@ import Testing
     scenario.runUntilIdle()
     scenario.remove(.object(podKey))
     let plan = scenario.plan(dispatcher, .key(desiredKey))
-    #expect(plan.steps.map(\.guards) == [[.absent(.object(podKey))]])
+    #expect(plan.steps.map(\.preconditions) == [[.absent(.object(podKey))]])
     scenario.runUntilIdle()
     #expect(scenario.view[desiredKey] == nil)
   }
@@ -161,7 +162,9 @@ import Testing
     scenario.put(podObject("p", node: "n2", meta: ["uid": "second"]))
     let other = try #require(scenario.pod("p"))
     #expect(
-      scenario.plan(dispatcher, .key(desiredKey)).steps.map(\.guards) == [[.unchanged(other)]])
+      scenario.plan(dispatcher, .key(desiredKey)).steps.map(\.preconditions) == [
+        [.unchanged(other)]
+      ])
     scenario.runUntilIdle()
     #expect(scenario.view[desiredKey] == nil)
     #expect(scenario.view[.desiredPod(node: "n2", uid: "second")] != nil)
@@ -178,7 +181,7 @@ import Testing
     // The view of the desired key is current, so the guard on the pod's absence rejects the step.
     let present = try #require(now.view[desiredKey])
     #expect(throws: ClusterView.CompareFailure.self) {
-      try now.apply(WriteStep([.remove(present)], guards: step.guards))
+      try now.apply(WriteStep([.remove(present)], guards: step.preconditions))
     }
   }
 

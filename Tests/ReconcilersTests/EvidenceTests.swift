@@ -12,7 +12,7 @@ import Testing
 
   private func explain(
     _ kind: Kind, _ name: String, mayList: (Kind, String?) -> Bool
-  ) throws -> Explanation {
+  ) throws -> StatusExplanation {
     let subject = try #require(scene.world.store[StorageScene.key(kind, name)])
     let evidence = try ExplanationInputs(about: subject, in: scene.world.store, mayList: mayList)
     return ObjectStatusExplainer(

@@ -86,14 +86,14 @@ import Testing
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let plan = plan(pod)
     #expect(deletion(plan) == .background)
-    #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
+    #expect(plan.steps.first?.preconditions == [.absent(key(.replicaSet, "r"))])
   }
 
   @Test func `an object with the owner's name but another uid is not the owner`() {
     let other = Self.object("ReplicaSet", "r", [(["metadata", "uid"], "new")])
     let plan = plan(Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")]), [other])
     #expect(deletion(plan) == .background)
-    #expect(plan.steps.first?.guards == [.unchanged(other)])
+    #expect(plan.steps.first?.preconditions == [.unchanged(other)])
   }
 
   @Test func `an object with the owner's uid but another kind is not the owner`() {
@@ -117,7 +117,7 @@ import Testing
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     let plan = plan(pod, [Self.object("ReplicaSet", "s")])
     #expect(owners(plan) == ["u-s"])
-    #expect(plan.steps.first?.guards == [.absent(key(.replicaSet, "r"))])
+    #expect(plan.steps.first?.preconditions == [.absent(key(.replicaSet, "r"))])
   }
 
   @Test func `an owner in another namespace counts as deleted, and causes an Event`() {
@@ -139,7 +139,7 @@ import Testing
     let many = (0..<100).map { Self.owner("ReplicaSet", "r\($0)") }
     let plan = plan(Self.object("Pod", "p", owners: many))
     #expect(owners(plan)?.count == 68)
-    #expect(plan.steps.first?.guards.count == 32)
+    #expect(plan.steps.first?.preconditions.count == 32)
   }
 
   @Test func `a terminating object is not deleted again`() {

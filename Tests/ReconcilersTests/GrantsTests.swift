@@ -47,7 +47,7 @@ import Testing
     scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
     scenario.runUntilIdle()
     #expect(granted(scenario.view).count == 140)
-    #expect(scenario.committed.allSatisfy { $0.intents.count + $0.guards.count <= 128 })
+    #expect(scenario.committed.allSatisfy { $0.intents.count + $0.preconditions.count <= 128 })
     scenario.remove(.object(podKey("p")))
     scenario.runUntilIdle()
     #expect(granted(scenario.view).isEmpty)

@@ -249,7 +249,7 @@ import Testing
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
     let plan = JobReconciler().reconcile(
       .key(scene.pods[0].key), in: ClusterView(scene.pods), context: &context)
-    #expect(plan.steps.map(\.guards) == [[.absent(.object(scene.key))]])
+    #expect(plan.steps.map(\.preconditions) == [[.absent(.object(scene.key))]])
   }
 
   @Test func `a Job reports why its pods are rejected, and still fails at its deadline`() {

@@ -166,11 +166,11 @@ import Testing
           let now = WallTime(milliseconds: 1_790_000_000_000)
           var context = PlanContext(now: now, random: random.fork())
           var plan = reconciler.reconcile(key, in: view, context: &context)
-          if let question = plan.usageRequest {
+          if let question = plan.podMetricsRequest {
             let most = ["c": ResourceUsage(cpuNanocores: .max, memoryBytes: .max)]
             let window = UsageWindow(end: now, length: .zero)
             let pods = uids.map { PodUsage(uid: $0, window: window, containers: most) }
-            context.usage = PodMetricsResponse(to: question, .measured(pods), received: now)
+            context.podMetrics = PodMetricsResponse(to: question, .measured(pods), received: now)
             plan = reconciler.reconcile(key, in: view, context: &context)
           }
           plans += 1

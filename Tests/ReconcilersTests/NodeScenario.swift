@@ -54,8 +54,8 @@ struct NodeScenario {
 
   /// Returns the cost since the previous call.
   mutating func resetCost() -> Cost {
-    defer { (view.visitCount, writtenBytes) = (Guarded(0), 0) }
-    return Cost(visits: view.visitCount?.withLock { $0 } ?? 0, writtenBytes: writtenBytes)
+    defer { (view.scannedObjectCount, writtenBytes) = (Guarded(0), 0) }
+    return Cost(visits: view.scannedObjectCount?.withLock { $0 } ?? 0, writtenBytes: writtenBytes)
   }
 
   mutating func advance(_ duration: Duration) {

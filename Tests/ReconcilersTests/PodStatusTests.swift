@@ -407,7 +407,7 @@ import Testing
     let step = try #require(scenario.plan(PodStatusReconciler(), .key(actual)).steps.first)
     let report = try #require(scenario.view[actual])
     let heartbeat = try #require(scenario.view[.heartbeat("n1")])
-    #expect(step.guards == [.unchanged(report), .unchanged(heartbeat)])
+    #expect(step.preconditions == [.unchanged(report), .unchanged(heartbeat)])
     scenario.remove(.heartbeat("n1"))
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(step) }
   }

@@ -60,7 +60,7 @@ import Testing
     let calculator = ReplicaCalculator(
       spec: try #require(AutoscalerSpec(autoscaler, AutoscalerSettings())),
       settings: AutoscalerSettings(), current: current ?? Int64(members.count), pods: pods,
-      usage: .measured(usage), now: Self.ago(0))
+      podMetrics: .measured(usage), now: Self.ago(0))
     do throws(AutoscalerFailure) {
       return "\(try calculator.proposeReplicas(for: ResourceMetric(.init(value: metric))).replicas)"
     } catch {

@@ -130,7 +130,7 @@ import Testing
           ]
         ])
       #expect(pod["spec"] == ["containers": [["name": "c", "image": "i"]]])
-      #expect(step.guards == [.unchanged(set(3))])
+      #expect(step.preconditions == [.unchanged(set(3))])
       #expect(step.event?.reason == "SuccessfulCreate")
       #expect(step.event?.message == "Created pod: \(name)")
     }
@@ -200,7 +200,7 @@ import Testing
       return
     }
     #expect(ObjectMeta(of: to).controller?.uid == "rs")
-    #expect(plan.steps.first?.guards == [.unchanged(set(1))])
+    #expect(plan.steps.first?.preconditions == [.unchanged(set(1))])
   }
 
   @Test func `a pod of another controller is not adopted`() {
@@ -310,7 +310,7 @@ import Testing
     let plan = plan([set(0), running("one")])
     #expect(plan.steps.first?.event?.message == "Deleted pod: one")
     #expect(plan.steps.first?.event?.reason == "SuccessfulDelete")
-    #expect(plan.steps.first?.guards == [.unchanged(set(0))])
+    #expect(plan.steps.first?.preconditions == [.unchanged(set(0))])
   }
 
   // MARK: - Status

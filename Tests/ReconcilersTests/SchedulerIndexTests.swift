@@ -84,7 +84,7 @@ import Testing
     return [
       nodes, snapshot.nodes.count, snapshot.podClasses.mapValues(named),
       snapshot.classesWithAffinity,
-      snapshot.siblingCounts.mapValues { [named($0.byNode), $0.byZone] }, snapshot.priorities,
+      snapshot.spreadGroupCounts.mapValues { [named($0.byNode), $0.byZone] }, snapshot.priorities,
       snapshot.groups, snapshot.imageNodeCounts, snapshot.namespaceLabels,
     ]
   }

@@ -55,9 +55,9 @@ struct WhyScene {
     world.edit(StorageScene.key(.pod, pod), ["status"], status)
   }
 
-  func explain(_ kind: Kind, _ name: String, clockSkew seconds: Int64 = 0) -> Explanation {
+  func explain(_ kind: Kind, _ name: String, clockSkew seconds: Int64 = 0) -> StatusExplanation {
     guard let object = world.store[StorageScene.key(kind, name)] else {
-      return Explanation("there is no \(name)")
+      return StatusExplanation("there is no \(name)")
     }
     return ObjectStatusExplainer(
       world.store, elected: elected, now: world.now.adding(seconds: seconds)

@@ -209,7 +209,7 @@ struct World {
     actors[index].view.syncedRevision = syncedRevision(of: index)
     var context = PlanContext(now: now, random: random.fork())
     context.savedState = actors[index].memories[key]
-    context.usage = actors[index].usageResponses.removeValue(forKey: key)
+    context.podMetrics = actors[index].usageResponses.removeValue(forKey: key)
     context.externalCallOutcome = actors[index].callOutcomes.removeValue(forKey: key)
     let failures = conflictCount + rejections.count
     let reconcileNextKey = actors[index].reconciler.reconcile(
@@ -218,7 +218,7 @@ struct World {
       let due = WallTime(milliseconds: now.milliseconds + max(wait.milliseconds, 1))
       actors[index].timers.append((due, key))
     }
-    if let usageRequest = reconcileNextKey.usageRequest {
+    if let usageRequest = reconcileNextKey.podMetricsRequest {
       actors[index].usageResponses[key] = PodMetricsResponse(to: usageRequest, usage, received: now)
       actors[index].enqueue(key)
     }

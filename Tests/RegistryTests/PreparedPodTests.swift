@@ -42,7 +42,7 @@ import Testing
     for (name, image) in pods {
       let intent = pod(name, image: image, isControlled: isControlled)
       alone.context = together.context
-      alone.context.lastPreparedPod = nil
+      alone.context.lastAdmittedPod = nil
       #expect(try together.commit(intent).writes == alone.commit(intent).writes, "\(name)")
     }
     #expect(Set(together.view.objects(.pod).map(\.meta.uid)).count == pods.count)
@@ -53,7 +53,7 @@ import Testing
     var cluster = try cluster()
     try cluster.commit(pod("web-bcdfg"))
     let rejection = try #require(cluster.rejection(of: pod(name)))
-    cluster.context.lastPreparedPod = nil
+    cluster.context.lastAdmittedPod = nil
     #expect(rejection == cluster.rejection(of: pod(name)))
   }
 

@@ -18,7 +18,7 @@ final class TestNode {
   /// Submissions that the disk has not run yet.
   var submissions: [(operations: [DiskOperation], token: DiskRequestID)] = []
   var stopped: StopReason?
-  var reports: [MemberReport] = []
+  var reports: [MemberNotification] = []
   /// The number of disk effects, for tests that the member is idle.
   var diskWrites = 0
   /// The last wake-up time that the member requested.

@@ -64,7 +64,9 @@ public struct CertificateIssuer: Sendable {
     return leaf.notBefore...leaf.notAfter
   }
 
-  private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
+  private func placeOrder(_ order: CertificateOrder, in state: CertificateOrderState) async
+    -> CertificateOrderState
+  {
     var state = state
     if state.requiresSelfCheck(at: Machine.wallTime()),
       let reason = await selfCheckFailureReason(order.hosts)
@@ -113,14 +115,16 @@ public struct CertificateIssuer: Sendable {
     return nil
   }
 
-  private func issueCertificate(_ order: CertificateOrder, _ state: inout OrderState) async throws {
+  private func issueCertificate(_ order: CertificateOrder, _ state: inout CertificateOrderState)
+    async throws
+  {
     let key = try state.pending.map { try PrivateKey(pem: Bytes($0.key)) } ?? PrivateKey.generate()
     // Check with a dry run that the Secret can be written, because a certificate counts against the
     // CA's weekly limit even if it cannot be stored.
     try await client.perform(order.secretWrite(chain: Bytes(), key: key.pem()).dryRun)
     var session = try await ACMESession(server: server, email: email, key: accountKey(), http: http)
     let url = try await session.findOrder(at: state.pending?.url, for: order.hosts)
-    state.pending = OrderState.PendingOrder(url: url, key: try key.pem().text)
+    state.pending = CertificateOrderState.PendingOrder(url: url, key: try key.pem().text)
     try await client.perform(state.write)
     let chain = try await session.completeOrder(
       at: url, request: ACMEKey(key).certificateRequest(for: order.hosts))

@@ -21,9 +21,9 @@ public struct CertificateController: Controller {
   ]
   private let server: String
   private let inspect: Inspect
-  private var states: [ObjectKey: OrderState] = [:]
+  private var states: [ObjectKey: CertificateOrderState] = [:]
   private var running: Set<ObjectKey> = []
-  private var due: [(order: CertificateOrder, state: OrderState)] = []
+  private var due: [(order: CertificateOrder, state: CertificateOrderState)] = []
   /// The problems of each Secret's order for which Events have been created.
   private var reported: [ObjectKey: [String]] = [:]
 
@@ -34,11 +34,12 @@ public struct CertificateController: Controller {
   }
 
   /// Returns the orders to place now. The caller must call `finishOrder` for each.
-  public mutating func takeDueOrders() -> [(order: CertificateOrder, state: OrderState)] {
+  public mutating func takeDueOrders() -> [(order: CertificateOrder, state: CertificateOrderState)]
+  {
     exchange(&due, with: [])
   }
 
-  public mutating func finishOrder(_ order: CertificateOrder, in state: OrderState) {
+  public mutating func finishOrder(_ order: CertificateOrder, in state: CertificateOrderState) {
     running.remove(order.secret)
     states[order.secret] = state
   }
@@ -88,16 +89,16 @@ public struct CertificateController: Controller {
     }
     guard !order.hosts.isEmpty, renewal ?? now <= now else {
       if states.removeValue(forKey: key) != nil
-        || OrderState.storedState(key, in: cache.view) != nil
+        || CertificateOrderState.storedState(key, in: cache.view) != nil
       {
-        step.plans["state"] = [OrderState.removalWrite(for: key)]
+        step.plans["state"] = [CertificateOrderState.removalWrite(for: key)]
       }
       if let renewal, renewal > now { step.requeue(at: renewal) }
       return step
     }
     let state =
       states[key].flatMap { $0.applies(to: order) ? $0 : nil }
-      ?? OrderState(of: order, in: cache.view, now: now)
+      ?? CertificateOrderState(of: order, in: cache.view, now: now)
     states[key] = state
     if state.nextAttempt <= now, running.count < Self.runningMax {
       running.insert(key)

@@ -33,7 +33,7 @@ public struct AddOnRecord: Hashable, Sendable {
   }
 
   public init(_ name: String, configMap: JSONValue) throws(AddOnError) {
-    let location = Self.address(of: name).description
+    let location = Self.objectReference(of: name).description
     let text = Bytes(configMap["data"]?["record"]?.string ?? "")
     let fields = try JSONValue(record: text, format: Self.format, at: location)
     guard let version = fields["version"]?.int64, let host = fields["host"]?.string,
@@ -48,7 +48,7 @@ public struct AddOnRecord: Hashable, Sendable {
     healthPath = fields["healthPath"]?.string
   }
 
-  public static func address(of name: String) -> APIObjectReference {
+  public static func objectReference(of name: String) -> APIObjectReference {
     APIObjectReference("v1", "ConfigMap", namespace: "kube-system", name: "keelson-addon-\(name)")
   }
 
@@ -58,7 +58,7 @@ public struct AddOnRecord: Hashable, Sendable {
       "host": .string(host), "choices": JSONValue(stringMap: choices),
       "objects": .array(objects.map { $0.makeObject() }), "healthPath": .optionalString(healthPath),
     ]
-    return Self.address(of: name).makeObject(["data": ["record": .string(fields.text())]])
+    return Self.objectReference(of: name).makeObject(["data": ["record": .string(fields.text())]])
       .withAddOnLabel(for: name)
   }
 }

@@ -13,7 +13,7 @@ import ReconcilerKit
 public final class APIController<Decisions: Controller & SendableMetatype> {
   /// Runs after keys have been reconciled, for effects other than API requests.
   public var afterDecision: () -> Void = {}
-  private var host: ControllerStateMachine<Decisions>
+  private var stateMachine: ControllerStateMachine<Decisions>
   private let client: APIClient
   private let logger: Logger
   private var next: (timer: LoopTimer, time: Instant)?
@@ -22,20 +22,20 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
-    host = ControllerStateMachine(decisions, seed: Machine.randomUInt64())
+    stateMachine = ControllerStateMachine(decisions, seed: Machine.randomUInt64())
     self.client = client
     self.logger = logger
   }
 
   /// The controller. Call `requestFullReconcile` after modifying it.
   public var decisions: Decisions {
-    get { host.decisions }
-    _modify { yield &host.decisions }
+    get { stateMachine.decisions }
+    _modify { yield &stateMachine.decisions }
   }
 
-  public var cache: ControllerCache { host.cache }
+  public var cache: ControllerCache { stateMachine.cache }
 
-  public var hasListed: Bool { host.hasListed }
+  public var hasListed: Bool { stateMachine.hasListed }
 
   public func start() {
     for collection in decisions.collections {
@@ -49,12 +49,12 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   /// Requests a reconciliation by adding the work key `.everything` to the queue.
   public func requestFullReconcile() {
-    host.enqueue(.everything)
+    stateMachine.enqueue(.everything)
     scheduleReconcile()
   }
 
   /// Stores the response to a write in the cache, so that the next reconciliation sees it.
-  public func recordWrite(result object: JSONValue) { host.recordWrite(result: object) }
+  public func recordWrite(result object: JSONValue) { stateMachine.recordWrite(result: object) }
 
   private func handle(_ event: CollectionChange, of collection: WatchedCollection) {
     if case .interrupted(let failure) = event {
@@ -64,13 +64,13 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
       }
       return logger.warn("watch failed", ["path": collection.path, "error": failure])
     }
-    host.handle(event, of: collection)
+    stateMachine.handle(event, of: collection)
     scheduleReconcile()
   }
 
   private func scheduleReconcile() {
     let now = Machine.now()
-    guard let due = host.nextReconcileTime(now: now) else { return }
+    guard let due = stateMachine.nextReconcileTime(now: now) else { return }
     let time = max(due, now, pausedUntil)
     if let next {
       guard time < next.time else { return }
@@ -82,7 +82,8 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private func reconcile() {
     next = nil
     let startTime = Machine.now()
-    let effects = host.reconcile(at: ClockReading(instant: startTime, wall: Machine.wallTime()))
+    let effects = stateMachine.reconcile(
+      at: ClockReading(instant: startTime, wall: Machine.wallTime()))
     let now = Machine.now()
     pausedUntil = now + (now - startTime)
     for effect in effects {
@@ -117,14 +118,14 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
       logger.log(
         level, "write request to the API server failed", ["subject": subject, "error": failure])
     }
-    host.writesFinished(for: subject, of: key, failure: failure, now: Machine.now())
+    stateMachine.writesFinished(for: subject, of: key, failure: failure, now: Machine.now())
     scheduleReconcile()
   }
 
   private func send(_ query: APIQuery, of key: WorkKey) {
     spawnTask { client, bound in
       let response = await client.fetch(query)
-      bound.value.host.handle(response, to: query, of: key)
+      bound.value.stateMachine.handle(response, to: query, of: key)
       bound.value.scheduleReconcile()
     }
   }

@@ -92,12 +92,13 @@ extension WatchedCollection {
     Kind.storedKind(apiVersion: apiVersion, name: kind)
       ?? Kind(
         customGroup: String(apiVersion.prefix { $0 != "/" }), name: kind,
-        plural: address(of: "").plural, isNamespaced: true)
+        plural: objectReference(of: "").plural, isNamespaced: true)
   }
 
   /// The namespace defaults to the collection's namespace.
   public func key(of name: String, in namespace: String? = nil) -> ObjectKey {
-    ObjectKey(storeKind, namespace: address(of: name, in: namespace).namespace ?? "", name: name)
+    ObjectKey(
+      storeKind, namespace: objectReference(of: name, in: namespace).namespace ?? "", name: name)
   }
 }
 

@@ -16,7 +16,7 @@ public struct DashboardServer: DashboardService {
   private let members: MemberStatusCache
   private let certificates: CertificateReport
   private let certificateCheck: CertificateReport.Check
-  private let status: StatusReport?
+  private let status: StatusCommandReport?
   private let why: WhyCommandReport
   private let plan: PlanCommandReport
   private let keys: StoreKeysReport
@@ -31,7 +31,7 @@ public struct DashboardServer: DashboardService {
     certificateCheck: @escaping CertificateReport.Check,
     status: (@Sendable () async throws -> Bytes)?,
     connect: @escaping @Sendable ([String]) throws -> StoreClient,
-    explain: @escaping @Sendable (ExplanationInputs) async throws -> Explanation,
+    explain: @escaping @Sendable (ExplanationInputs) async throws -> StatusExplanation,
     plan: @escaping @Sendable (DashboardRequest) async throws -> JSONValue
   ) {
     self.plan = PlanCommandReport(plan: plan)
@@ -40,7 +40,7 @@ public struct DashboardServer: DashboardService {
     members = MemberStatusCache(store: store, connect: connect)
     self.certificates = certificates
     self.certificateCheck = certificateCheck
-    self.status = status.map(StatusReport.init)
+    self.status = status.map(StatusCommandReport.init)
     why = WhyCommandReport(explain: explain)
   }
 
@@ -65,7 +65,8 @@ public struct DashboardServer: DashboardService {
     case ("POST", "/page/api/links"): return try await sessions.createLink(context)
     case ("POST", "/page/api/session"): return try await sessions.signIn(context.request)
     case ("DELETE", "/page/api/session"): return try await sessions.signOut(context.request)
-    case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: context))
+    case ("GET", "/page/api/user"):
+      return APIResponse(json: try CurrentUserReport.json(for: context))
     case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: context))
     case ("POST", "/page/api/plan"): return APIResponse(json: try await plan.json(for: context))
     case ("GET", "/page/api/definitions"):

@@ -13,10 +13,10 @@ actor WhyCommandReport {
   /// requests get 429.
   private static let requestsMax = 8
 
-  private let explain: @Sendable (ExplanationInputs) async throws -> Explanation
+  private let explain: @Sendable (ExplanationInputs) async throws -> StatusExplanation
   private var requestCount = 0
 
-  init(explain: @escaping @Sendable (ExplanationInputs) async throws -> Explanation) {
+  init(explain: @escaping @Sendable (ExplanationInputs) async throws -> StatusExplanation) {
     self.explain = explain
   }
 

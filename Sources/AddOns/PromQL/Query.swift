@@ -15,7 +15,7 @@ public struct Query: Sendable {
   public var type: QueryValueType { expression.type }
 
   /// The query as Prometheus formats it, without comments and redundant parentheses.
-  public var formatted: String { expression.layout.lines.joined(separator: "\n") }
+  public var formatted: String { expression.formattedExpression.lines.joined(separator: "\n") }
 
   /// Reads a selector such as `up{job="api"}`, which has neither a range nor an offset.
   public static func matchers(ofSelector text: String) throws(ParseError) -> [LabelMatcher] {

@@ -24,7 +24,7 @@ public final class APIServer {
   private let host: CoreHost<APICore>
   private let usage: NodeUsageFetcher
   private let agents: HTTPClient?
-  private let externalCaller: OutboundHTTPClient
+  private let outboundClient: OutboundHTTPClient
   private let frontProxy: FrontProxyClient
   private let auditLog: AuditLog?
   private var storeCaller: StoreEffectExecutor?
@@ -76,7 +76,7 @@ public final class APIServer {
     usage = NodeUsageFetcher(settings: agentSettings, loop: loop, logger: logger) {
       host.enqueue(.shellResponded($0, .usage($1)))
     }
-    externalCaller = OutboundHTTPClient(workers: workers, loop: loop)
+    outboundClient = OutboundHTTPClient(workers: workers, loop: loop)
     frontProxy = FrontProxyClient(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
     // `APICore` and the history share one connection, so that the store sends the events of their
@@ -116,7 +116,7 @@ public final class APIServer {
     settings.watermarks = Limits.writeBufferMarks
     if let pid = configuration.predecessor {
       let hosts = [address.host] + configuration.additionalHosts
-      try takeOver(try PredecessorServer(pid: pid), at: hosts, settings)
+      try takeOver(try ReplacedAPIServer(pid: pid), at: hosts, settings)
       return
     }
     address = try dispatcher.listen(on: configuration.address, settings)
@@ -129,7 +129,7 @@ public final class APIServer {
   /// Obtains the sockets of the API server that this one replaces now, so that a wrong PID causes
   /// an error at startup.
   private func takeOver(
-    _ predecessor: PredecessorServer, at hosts: [SocketHost], _ settings: ChannelSettings
+    _ predecessor: ReplacedAPIServer, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
     var isInherited = false
     var sockets: [IdleListeningSocket] = []
@@ -260,7 +260,7 @@ public final class APIServer {
         }
       }
     case .usage(let agents): usage.requestUsage(agents, for: id)
-    case .call(let calls): externalCaller.sendAll(calls) { respond(.called($0)) }
+    case .call(let calls): outboundClient.sendAll(calls) { respond(.called($0)) }
     case .callAgents(let calls):
       NodeAgentRequestBatch.sendAll(calls, by: agents) { respond(.called($0)) }
     case .callExtensions(let calls): frontProxy.sendAll(calls) { respond(.called($0)) }
@@ -300,7 +300,7 @@ public final class APIServer {
     history?.close()
     usage.close()
     agents?.close()
-    externalCaller.close()
+    outboundClient.close()
     frontProxy.close()
     storeCaller.close()
     self.storeCaller = nil

@@ -40,7 +40,7 @@ final class GzipResponseCompressor {
     static let plainBytes = 128 << 10
     /// Limits one compression job to a few milliseconds of work, because TLS handshakes use the
     /// same workers.
-    static let sliceBytes = 256 << 10
+    static let batchBytes = 256 << 10
   }
 
   init(
@@ -78,13 +78,13 @@ final class GzipResponseCompressor {
     guard let pending = responses[id] else { return dispatcher.sendBody(id, bytes, isLast: isLast) }
     pending.backlog = pending.backlog.isEmpty ? bytes : Bytes(joining: [pending.backlog, bytes])
     pending.isComplete = isLast
-    guard var head = pending.head else { return compressNextSlice(id, pending) }
+    guard var head = pending.head else { return compressNextBatch(id, pending) }
     if pending.backlog.count > Limits.plainBytes {
       pending.head = nil
       head.fields.append("content-encoding", "gzip")
       head.fields.append("vary", "Accept-Encoding")
       dispatcher.sendHead(id, head.status, head.fields)
-      compressNextSlice(id, pending)
+      compressNextBatch(id, pending)
     } else if isLast {
       dispatcher.respond(id, APIResponse(head.status, head.fields, body: pending.backlog))
       removeResponse(id)
@@ -121,13 +121,13 @@ final class GzipResponseCompressor {
 
   // MARK: - Compressing
 
-  private func compressNextSlice(_ id: RequestID, _ pending: PendingResponse) {
+  private func compressNextBatch(_ id: RequestID, _ pending: PendingResponse) {
     defer { applyBackpressure(id, pending) }
     guard let deflater = pending.deflater, pending.isComplete || !pending.backlog.isEmpty else {
       return
     }
     pending.deflater = nil
-    let slice = pending.backlog.prefix(Limits.sliceBytes)
+    let slice = pending.backlog.prefix(Limits.batchBytes)
     pending.backlog = pending.backlog.dropFirst(slice.count)
     let isLast = pending.isComplete && pending.backlog.isEmpty
     loop.runInBackground(to: workers) { () -> (Bytes, Deflater) in
@@ -138,13 +138,13 @@ final class GzipResponseCompressor {
       guard responses[id] === pending else { return }
       pending.deflater = deflater
       dispatcher.sendBody(id, compressed, isLast: isLast)
-      if isLast { removeResponse(id) } else { compressNextSlice(id, pending) }
+      if isLast { removeResponse(id) } else { compressNextBatch(id, pending) }
     }
   }
 
   private func applyBackpressure(_ id: RequestID, _ pending: PendingResponse) {
     let mustWait =
-      !pending.isComplete && (pending.isClientBehind || pending.backlog.count >= Limits.sliceBytes)
+      !pending.isComplete && (pending.isClientBehind || pending.backlog.count >= Limits.batchBytes)
     // Repeat `congested`, because each event resets the slow client timeout in `APICore`.
     if mustWait {
       notifyCore(.congested(id))

@@ -51,7 +51,7 @@ final class RequestDispatcher {
   }
 
   private enum ResponseProgress: Equatable {
-    case stream(StreamProgress?)
+    case stream(ResponseReadProgress?)
     case socket(unsentCount: Int)
   }
 

@@ -22,7 +22,7 @@ final class UpstreamProxy {
 
   private struct ProxiedRequest {
     let stream: HTTPConnection
-    var relayedResponse: any RelayedResponse
+    var responseConverter: any UpstreamResponseConverter
     let wantsUpgrade: Bool
     /// The request to a node agent. Nil for pods and extension API servers, whose failures are not
     /// cluster failures and are not logged.
@@ -67,7 +67,7 @@ final class UpstreamProxy {
       to: .init(address, named: request.node), headTimeout: Timeouts.agentHead
     ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
-      stream: stream, relayedResponse: NodeAgentResponse(to: request),
+      stream: stream, responseConverter: NodeAgentResponse(to: request),
       wantsUpgrade: !request.fields.isEmpty, agent: request)
   }
 
@@ -88,7 +88,7 @@ final class UpstreamProxy {
       to: .init(address, named: pod.address), headTimeout: Timeouts.podHead
     ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
-      stream: stream, relayedResponse: ProxiedResponse(to: request),
+      stream: stream, responseConverter: ProxiedResponse(to: request),
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
   }
 
@@ -99,7 +99,7 @@ final class UpstreamProxy {
       streams[id] = ProxiedRequest(
         stream: try proxy.startStreamingCall(extensionCall) { [weak self] in
           self?.handleStreamEvent($0, for: id)
-        }, relayedResponse: ExtensionServerResponse(),
+        }, responseConverter: ExtensionServerResponse(),
         wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
       dispatcher.respond(id, ExtensionServerResponse().failureResponse(error.text))
@@ -177,11 +177,11 @@ final class UpstreamProxy {
       }
       proxied.stream.handOver(to: relay)
     case .head(let status, let fields):
-      send(streams[id]?.relayedResponse.receiveHead(status, fields), to: id)
-    case .body(let bytes): send(streams[id]?.relayedResponse.receiveBody(bytes), to: id)
+      send(streams[id]?.responseConverter.receiveHead(status, fields), to: id)
+    case .body(let bytes): send(streams[id]?.responseConverter.receiveBody(bytes), to: id)
     case .end:
       var proxied = streams.removeValue(forKey: id)
-      send(proxied?.relayedResponse.receiveEnd(), to: id)
+      send(proxied?.responseConverter.receiveEnd(), to: id)
     case .failed(let error):
       guard let proxied = streams.removeValue(forKey: id) else { return }
       handleUpstreamFailure(Self.errorMessage(error), proxied, id)
@@ -210,7 +210,7 @@ final class UpstreamProxy {
     if proxied.hasHead {
       dispatcher.abort(id)
     } else {
-      dispatcher.respond(id, proxied.relayedResponse.failureResponse(reason))
+      dispatcher.respond(id, proxied.responseConverter.failureResponse(reason))
     }
   }
 

@@ -116,14 +116,15 @@ extension APICore {
       emit(.callShell(id, shellRequest))
     case .awaitKeys: issuerKeys?.addWaiter(id)
     case .select(let selection): requeue(selecting: selection, id)
-    case .watch(let plan) where cache.isBackfilling && !hub.canStart(plan, in: cache):
-      awaitingBackfill.append(id)
+    case .watch(let plan)
+    where cache.isLoadingHistory && !watchDispatcher.canStart(plan, in: cache):
+      awaitingWatchHistory.append(id)
     case .watch(var plan):
       plan.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
-      emit(hub.openWatch(id, plan, in: cache, now: now))
+      emit(watchDispatcher.openWatch(id, plan, in: cache, now: now))
       // A server that is shutting down has already stopped its other watches.
-      if isStopping { emit(hub.endAllWatches()) }
+      if isStopping { emit(watchDispatcher.endAllWatches()) }
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)

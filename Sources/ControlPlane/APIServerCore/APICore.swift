@@ -121,10 +121,10 @@ public struct APICore: Core, Sendable {
   var rejectedByFlowControl = Deque<RequestID>()
   var sharing = FairWorkScheduler()
   /// The request that `FairWorkScheduler` has just selected for a time slice.
-  var sliceHolder: RequestID?
+  var timeSliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]
   var internalIDCount: UInt64 = 0
-  var hub = WatchDispatcher()
+  var watchDispatcher = WatchDispatcher()
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: RequestState] = [:]
@@ -141,12 +141,12 @@ public struct APICore: Core, Sendable {
   /// behind that revision.
   var briefWaiters: [RequestID] = []
   /// The watches that resume from a revision whose changes are still being loaded.
-  var awaitingBackfill: [RequestID] = []
+  var awaitingWatchHistory: [RequestID] = []
   /// When to load the changes from before startup, even if no watch needs them. Nil once started.
-  private var backfillDue: Instant?
+  private var watchHistoryLoadDue: Instant?
   /// How long to wait before loading past changes, so that the first requests after startup have
   /// priority.
-  private static let backfillDelay = Duration.seconds(1)
+  private static let watchHistoryLoadDelay = Duration.seconds(1)
   /// The commits that write an Event and wait for a lease, in order of arrival.
   var awaitingEventLease: [(RequestID, PendingCommit)] = []
   var eventLease = EventLease()
@@ -172,7 +172,7 @@ public struct APICore: Core, Sendable {
   }
 
   /// The number of unfinished requests, including watches.
-  public var requestCount: Int { exchanges.count + hub.count + lists.count }
+  public var requestCount: Int { exchanges.count + watchDispatcher.count + lists.count }
 
   /// The revision of the cache, or 0 before the initial list.
   public var revision: Int64 { cache.revision }
@@ -180,7 +180,7 @@ public struct APICore: Core, Sendable {
   /// The number of keys under `/registry/` that cannot be decoded.
   public var unreadableKeyCount: Int { cache.unreadable.count }
 
-  public var watchCount: Int { hub.count }
+  public var watchCount: Int { watchDispatcher.count }
 
   /// Whether the cache is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
@@ -215,17 +215,17 @@ public struct APICore: Core, Sendable {
       finishRequest(id)
     case .congested(let id):
       stalled.markStalled(id, until: now.instant + configuration.stallTimeout)
-      hub.markCongested(id)
+      watchDispatcher.markCongested(id)
       lists.markCongested(id)
       flows.releaseSeat(id)
     case .writable(let id):
       stalled.stopTracking(id)
-      hub.markWritable(id)
+      watchDispatcher.markWritable(id)
       if lists.markWritable(id) { sharing.enqueue(id, flows.flowIdentity(of: id)) }
     case .store(.completed(let call, let result)): handleStoreResult(call, result)
     case .store(.delivered(let watch, let delivery)):
-      if watch == cache.backfillWatch {
-        handleBackfillDelivery(delivery)
+      if watch == cache.historyLoadWatch {
+        handleWatchHistoryDelivery(delivery)
       } else if watch == cache.watch {
         // Only the current watch is handled. Late deliveries from cancelled watches are ignored.
         perform(cache.handle(delivery, now: now.instant, random: &random))
@@ -233,8 +233,8 @@ public struct APICore: Core, Sendable {
     case .relayed(let id, let progress): auditProxyProgress(id, progress)
     case .rejected(let request, let response): auditRejected(request, response)
     case .shellResponded(let id, let result):
-      if hub.contains(id) {
-        emit(hub.handleConversionResponse(id, result))
+      if watchDispatcher.contains(id) {
+        emit(watchDispatcher.handleConversionResponse(id, result))
       } else {
         handleResponse(id, result)
       }
@@ -242,7 +242,7 @@ public struct APICore: Core, Sendable {
     case .tick: break
     case .stop:
       isStopping = true
-      emit(hub.endAllWatches())
+      emit(watchDispatcher.endAllWatches())
     }
   }
 
@@ -259,7 +259,7 @@ public struct APICore: Core, Sendable {
 
   private mutating func closeStream(_ id: RequestID) {
     stalled.stopTracking(id)
-    hub.removeWatch(id)
+    watchDispatcher.removeWatch(id)
     lists.close(id)
   }
 
@@ -287,16 +287,21 @@ public struct APICore: Core, Sendable {
 
   /// Ends requests that have timed out, retries failed calls, and schedules the next wake-up.
   private mutating func processDeadlines() {
-    if let backfillDue, backfillDue <= now.instant || !awaitingBackfill.isEmpty { startBackfill() }
+    if let watchHistoryLoadDue, watchHistoryLoadDue <= now.instant || !awaitingWatchHistory.isEmpty
+    {
+      startWatchHistoryLoad()
+    }
     expireRequests()
     abortStalledStreams()
     for next in cache.dueActions(now.instant) { perform(next) }
     startInternalRequests()
     dispatchQueued()
     renewEventLease()
-    emit(hub.servePendingWatches(now, in: cache))
-    while let id = hub.newlyListing.popFirst() { sharing.enqueue(id, flows.flowIdentity(of: id)) }
-    hub.messages.removeExpired(now.instant)
+    emit(watchDispatcher.servePendingWatches(now, in: cache))
+    while let id = watchDispatcher.newlyListing.popFirst() {
+      sharing.enqueue(id, flows.flowIdentity(of: id))
+    }
+    watchDispatcher.messages.removeExpired(now.instant)
     if let due = nextDue { emit(.wake(at: due)) }
     let hasStopped = isStopping && requestCount == 0
     if hasStopped { audit?.endAllRecords(at: now.wall) }
@@ -308,14 +313,14 @@ public struct APICore: Core, Sendable {
   }
 
   private var nextDue: Instant? {
-    if hub.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
+    if watchDispatcher.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
     var earliest = cache.nextDue
     func updateEarliestDeadline(_ due: Instant?) {
       if let due, earliest.map({ due < $0 }) ?? true { earliest = due }
     }
-    updateEarliestDeadline(backfillDue)
-    updateEarliestDeadline(hub.nextDue)
-    updateEarliestDeadline(hub.messages.expiry)
+    updateEarliestDeadline(watchHistoryLoadDue)
+    updateEarliestDeadline(watchDispatcher.nextDue)
+    updateEarliestDeadline(watchDispatcher.messages.expiry)
     updateEarliestDeadline(eventLease.nextDeadline)
     updateEarliestDeadline(deadlines.first?.at)
     updateEarliestDeadline(stalled.nextDue)
@@ -346,7 +351,8 @@ public struct APICore: Core, Sendable {
   /// Aborts the responses whose clients have stopped reading. Those clients can resume from where
   /// they stopped.
   private mutating func abortStalledStreams() {
-    for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
+    for id in stalled.removeExpired(now.instant)
+    where watchDispatcher.contains(id) || lists.contains(id) {
       closeStream(id)
       emit(.abort(id))
     }
@@ -385,37 +391,37 @@ public struct APICore: Core, Sendable {
     let watch = nextWatchID()
     emit(.store(.watch(watch, cache.startWatch(watch))))
     // Schedule the backfill first, because a watch that resumes now may need the past changes.
-    scheduleBackfill()
+    scheduleWatchHistoryLoad()
     handleCacheUpdate(update)
   }
 
-  private mutating func scheduleBackfill() {
-    if let watch = cache.backfillWatch { emit(.store(.cancelWatch(watch))) }
-    cache.prepareBackfill()
-    backfillDue = now.instant + Self.backfillDelay
+  private mutating func scheduleWatchHistoryLoad() {
+    if let watch = cache.historyLoadWatch { emit(.store(.cancelWatch(watch))) }
+    cache.prepareHistoryLoad()
+    watchHistoryLoadDue = now.instant + Self.watchHistoryLoadDelay
   }
 
-  private mutating func startBackfill() {
-    backfillDue = nil
+  private mutating func startWatchHistoryLoad() {
+    watchHistoryLoadDue = nil
     let watch = nextWatchID()
-    if let request = cache.startBackfill(watch) { emit(.store(.watch(watch, request))) }
-    resumeAfterBackfill()
+    if let request = cache.startHistoryLoad(watch) { emit(.store(.watch(watch, request))) }
+    resumeAfterWatchHistoryLoad()
   }
 
-  private mutating func handleBackfillDelivery(_ delivery: StoreWatchDelivery) {
-    let (old, next) = (cache.backfillWatch, nextWatchID())
+  private mutating func handleWatchHistoryDelivery(_ delivery: StoreWatchDelivery) {
+    let (old, next) = (cache.historyLoadWatch, nextWatchID())
     if let request = cache.handle(past: delivery, watch: next, now: now.instant) {
       emit(.store(.watch(next, request)))
-    } else if let old, case .events = delivery, !cache.isBackfilling {
+    } else if let old, case .events = delivery, !cache.isLoadingHistory {
       emit(.store(.cancelWatch(old)))
     }
-    resumeAfterBackfill()
+    resumeAfterWatchHistoryLoad()
   }
 
   /// Resumes the watches that waited for past changes, which are now loaded or compacted.
-  private mutating func resumeAfterBackfill() {
-    guard !cache.isBackfilling else { return }
-    let ids = exchange(&awaitingBackfill, with: [])
+  private mutating func resumeAfterWatchHistoryLoad() {
+    guard !cache.isLoadingHistory else { return }
+    let ids = exchange(&awaitingWatchHistory, with: [])
     for id in ids where isAwaitingResponse(id) { runRequestHandlers(id) }
   }
 
@@ -428,7 +434,7 @@ public struct APICore: Core, Sendable {
     access.apply(update.changes)
     flows.apply(update.changes, in: cache.view)
     updateExtensionAPIs(update.changes)
-    emit(hub.apply(update, in: cache, now: now))
+    emit(watchDispatcher.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     for id in waiting.filter({ $0.value <= cache.revision }).keys.sorted() {
       waiting[id] = nil

@@ -44,7 +44,7 @@ public struct RequestState: Sendable {
   public var progress = 0
   var list: ListProgress?
   /// The progress of matching a list's selector against the cached objects.
-  @IndirectOptional var selection: IncrementalListScan?
+  @IndirectOptional var listScan: IncrementalListScan?
   /// The response format for a single object. It is cached because the handler may run again.
   var representation: ResponseFormat?
 

@@ -33,7 +33,7 @@ extension KindRules {
       content: { $0.validateEndpointSlice($1) },
       update: { $0.validateImmutable("addressType", of: $1, replacing: $2) }),
     .ingress: KindRules(
-      countsGenerations: true, clusterAdmission: ClusterAdmission.setDefaultIngressClass,
+      countsGenerations: true, clusterAdmission: CrossObjectAdmission.setDefaultIngressClass,
       newStatus: emptyBalancer, content: { $0.validateIngress($1) },
       newContent: { $0.validateNewIngress($1) }, status: { $0.validateLoadBalancerStatus($1) }),
     kind("ingressclasses"): KindRules(
@@ -90,7 +90,7 @@ extension KindRules {
       defaults: OtherKindDefaults.defaultLimitRange, content: { $0.validateLimitRange($1) }),
     .priorityClass: KindRules(
       countsGenerations: true, defaults: { ConstantDefaults.priorityClass.apply(to: &$0) },
-      clusterAdmission: ClusterAdmission.rejectSecondDefaultPriorityClass,
+      clusterAdmission: CrossObjectAdmission.rejectSecondDefaultPriorityClass,
       content: { $0.validatePriorityClass($1) },
       update: { $0.validatePriorityClassUpdate($1, replacing: $2) }),
     kind("runtimeclasses"): KindRules(
@@ -158,7 +158,7 @@ extension KindRules {
 }
 
 /// Admission that depends on other objects in the cluster.
-enum ClusterAdmission {
+enum CrossObjectAdmission {
   /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
   static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView)
     -> WriteRejection?

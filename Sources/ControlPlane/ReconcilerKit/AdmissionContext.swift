@@ -17,7 +17,7 @@ public struct AdmissionContext: Sendable {
   public var isExempt = false
   /// The warnings and audit annotations that the registry collects from each step, including
   /// rejected ones.
-  public var notes = AdmissionWarningsAndAnnotations()
+  public var warningsAndAnnotations = AdmissionWarningsAndAnnotations()
 
   public struct ServerInputs: Sendable {
     public var responses: WebhookResponses

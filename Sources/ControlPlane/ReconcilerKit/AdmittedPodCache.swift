@@ -6,10 +6,10 @@ import Objects
 /// it only in its generated name, so the registry copies the result instead of repeating the work.
 public struct AdmittedPodCache: Sendable {
   private let submitted: JSONObject
-  private var prepared: JSONObject
+  private var admittedPod: JSONObject
 
   public init(submitted: JSONObject, prepared: JSONObject) {
-    (self.submitted, self.prepared) = (submitted, prepared)
+    (self.submitted, self.admittedPod) = (submitted, prepared)
   }
 
   /// Returns the admitted form of `pod`, which still has the cached pod's uid, or nil if `pod` is
@@ -23,7 +23,7 @@ public struct AdmittedPodCache: Sendable {
       meta.ownerReferences.contains(where: { $0.controller == true })
     else { return nil }
     cacheEncodings()
-    var replica = prepared
+    var replica = admittedPod
     replica.metadata.name = meta.name
     return replica
   }
@@ -37,8 +37,8 @@ public struct AdmittedPodCache: Sendable {
 
   /// Encodes the large parts of the pod's JSON once for all replicas.
   private mutating func cacheEncodings() {
-    prepared.editMember("spec") { $0 = $0.withText }
-    prepared.editMember("metadata") { meta in
+    admittedPod.editMember("spec") { $0 = $0.withText }
+    admittedPod.editMember("metadata") { meta in
       guard let entries = meta["managedFields"]?.array else { return }
       meta["managedFields"] = .array(entries.map { $0.object.map { .object($0.withText) } ?? $0 })
     }

@@ -10,7 +10,7 @@ public import Schemas
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
   private var byCollection: [KeyCollection: SortedObjects] = [:]
-  @Indirect private var indexes: Indexes = Indexes()
+  @Indirect private var indexes: ClusterViewIndexes = ClusterViewIndexes()
   private var isFullyIndexed = true
   /// The API types, including those of the CustomResourceDefinitions in the cache.
   @Indirect public private(set) var types = APIResourceRegistry()
@@ -29,7 +29,7 @@ public struct ClusterView: Sendable {
   /// The crash context of the process, and the reconciler that is reading the cache.
   public var reader: (name: String, crashContext: CrashContext)?
   /// Counts the objects that lookups return or examine, as a measure of a plan's cost.
-  public var visitCount: Guarded<Int>?
+  public var scannedObjectCount: Guarded<Int>?
 
   public init() {}
 
@@ -109,7 +109,9 @@ public struct ClusterView: Sendable {
     isFullyIndexed ? ObjectsBySelector.isIndexed(kind) : kind == .podDisruptionBudget
   }
 
-  private func addToScannedObjectCount(_ count: Int) { visitCount?.withLock { $0 += count } }
+  private func addToScannedObjectCount(_ count: Int) {
+    scannedObjectCount?.withLock { $0 += count }
+  }
 
   private func countingAsScanned(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
     addToScannedObjectCount(objects?.count ?? 0)
@@ -220,7 +222,8 @@ public struct ClusterView: Sendable {
 
   /// Returns the Events for objects with this name. May include a few other Events.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
-    let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
+    let first = ObjectKey(
+      .event, namespace: namespace, name: ObjectNameGenerator.eventPrefix(of: name))
     return byCollection[.objects(.event)]?.objects(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
@@ -408,7 +411,7 @@ public struct ClusterView: Sendable {
 }
 
 /// The secondary indexes of a `ClusterView`.
-private struct Indexes: Sendable {
+private struct ClusterViewIndexes: Sendable {
   var byUID: [String: StoredObject] = [:]
   var byOwner: [String: SortedObjects] = [:]
   var podsByJob: [String: SortedObjects] = [:]

@@ -15,18 +15,18 @@ public struct ObjectTransaction: Hashable, Sendable {
   /// The writes that can be reapplied to a newer value. They are also in `compares` and `writes`.
   public var sharedUpdates: [SharedKeyUpdate] = []
 
-  public var notes = AdmissionWarningsAndAnnotations()
+  public var warningsAndAnnotations = AdmissionWarningsAndAnnotations()
 
   /// Each is returned to the client in a `Warning` header, even if the write is rejected later.
   public var warnings: [String] {
-    get { notes.warnings }
-    set { notes.warnings = newValue }
+    get { warningsAndAnnotations.warnings }
+    set { warningsAndAnnotations.warnings = newValue }
   }
 
   /// Annotations that are added to the audit log, even if the write is rejected later.
   public var auditAnnotations: [String: String] {
-    get { notes.auditAnnotations }
-    set { notes.auditAnnotations = newValue }
+    get { warningsAndAnnotations.auditAnnotations }
+    set { warningsAndAnnotations.auditAnnotations = newValue }
   }
 
   public struct WrittenObject: Hashable, Sendable {

@@ -13,7 +13,7 @@ public struct ReconcilePlan: Equatable, Sendable {
   /// owner.
   public var awaitedRevision: Int64?
   /// A metrics request. The key is reconciled again with the response in `PlanContext.usage`.
-  public var usageRequest: PodMetricsRequest?
+  public var podMetricsRequest: PodMetricsRequest?
   /// An external call to run. The key is reconciled again with the outcome in
   /// `PlanContext.externalCallOutcome`.
   public var externalCall: ExternalProgramCall?
@@ -41,9 +41,9 @@ public struct ReconcilePlan: Equatable, Sendable {
     return plan
   }
 
-  public static func requestingUsage(_ request: PodMetricsRequest) -> ReconcilePlan {
+  public static func requestingPodMetrics(_ request: PodMetricsRequest) -> ReconcilePlan {
     var plan = ReconcilePlan()
-    plan.usageRequest = request
+    plan.podMetricsRequest = request
     return plan
   }
 
@@ -62,7 +62,7 @@ public struct ReconcilePlan: Equatable, Sendable {
 public struct WriteStep: Hashable, Sendable {
   public var intents: [WriteIntent]
   /// Preconditions for the step, in addition to those implied by the intents.
-  public var guards: [StepPrecondition]
+  public var preconditions: [StepPrecondition]
   /// An Event that is written in the same Txn, so it exists exactly if the change is committed.
   @IndirectOptional public var event: PlannedEvent?
   /// The transaction that an API server built from the intents for API objects (see
@@ -72,7 +72,7 @@ public struct WriteStep: Hashable, Sendable {
   public init(_ intents: [WriteIntent], guards: [StepPrecondition] = [], event: PlannedEvent? = nil)
   {
     self.intents = intents
-    self.guards = guards
+    self.preconditions = guards
     self.event = event
   }
 }

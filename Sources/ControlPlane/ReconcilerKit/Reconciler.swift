@@ -90,7 +90,7 @@ public struct PlanContext: Sendable {
   @IndirectOptional public var manager: FieldManager?
   /// The response to the key's last `ReconcilePlan.usageRequest`. Each reconciliation of the key
   /// receives it until a plan has been executed.
-  @IndirectOptional public var usage: PodMetricsResponse?
+  @IndirectOptional public var podMetrics: PodMetricsResponse?
   /// The outcome of the key's last `ReconcilePlan.externalCall`. Each reconciliation of the key
   /// receives it until a plan has been executed.
   @IndirectOptional public var externalCallOutcome: ExternalProgramCall.Outcome?
@@ -102,7 +102,7 @@ public struct PlanContext: Sendable {
   public var index: (any ClusterViewIndex)?
   @Indirect public var admission = AdmissionContext()
   /// The last pod that the registry created for this plan, cached to prepare its replicas faster.
-  @IndirectOptional public var lastPreparedPod: AdmittedPodCache?
+  @IndirectOptional public var lastAdmittedPod: AdmittedPodCache?
   public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {

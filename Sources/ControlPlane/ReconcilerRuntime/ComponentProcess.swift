@@ -14,8 +14,8 @@ public final class ComponentProcess {
   private let host: CoreHost<ControlComponent>
   private let caller: StoreEffectExecutor
   private let leaseFile: LeaseFile?
-  private let usage: PodMetricsClient?
-  private let delegation: RemoteAdmissionClient?
+  private let podMetricsClient: PodMetricsClient?
+  private let remoteAdmissionClient: RemoteAdmissionClient?
   private let runExternalCall: RunExternalCall
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
@@ -38,9 +38,9 @@ public final class ComponentProcess {
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
-    self.usage = usage
+    self.podMetricsClient = usage
     self.runExternalCall = runExternalCall
-    self.delegation = delegation
+    self.remoteAdmissionClient = delegation
     var configuration = configuration
     configuration.previousLease = leaseFile?.previousLease
     let crashContext = CrashContext()
@@ -90,7 +90,7 @@ public final class ComponentProcess {
     switch effect {
     case .store(let effect): caller.perform(effect)
     case .saveLease(let lease): save(lease: lease)
-    case .requestUsage(let ticket, let request): requestUsage(request, ticket)
+    case .requestUsage(let ticket, let request): requestPodMetrics(request, ticket)
     case .runExternalCall(let ticket, let call):
       runExternalCall(call) { [host] in host.enqueue(.externalCallFinished(ticket, $0)) }
     case .delegate(let ticket, let step): requestAdmission(step, ticket)
@@ -100,28 +100,28 @@ public final class ComponentProcess {
     case .stopped:
       host.close()
       caller.close()
-      delegation?.close()
+      remoteAdmissionClient?.close()
       onStopped?()
       onStopped = nil
     }
   }
 
-  private func requestUsage(_ request: PodMetricsRequest, _ ticket: WaitingReconcileID) {
-    guard let usage else {
+  private func requestPodMetrics(_ request: PodMetricsRequest, _ ticket: WaitingReconcileID) {
+    guard let podMetricsClient else {
       let reason = "no API server is configured; start the controller manager with --master"
       return host.enqueue(.usage(ticket, .failed(reason: reason)))
     }
-    usage.fetchUsage(request) { [host] in host.enqueue(.usage(ticket, $0)) }
+    podMetricsClient.fetchPodMetrics(request) { [host] in host.enqueue(.usage(ticket, $0)) }
   }
 
   private func requestAdmission(
     _ step: DelegatedAdmissionRequest, _ ticket: RemoteAdmissionRequestID
   ) {
-    guard let delegation else {
+    guard let remoteAdmissionClient else {
       let reason = "a webhook or an admission policy requires an API server; set --master"
       return host.enqueue(.admitted(ticket, .rejected(.failed(reason))))
     }
-    delegation.admit(step) { [host] in host.enqueue(.admitted(ticket, $0)) }
+    remoteAdmissionClient.admit(step) { [host] in host.enqueue(.admitted(ticket, $0)) }
   }
 
   private func save(lease: Int64) {

@@ -26,7 +26,7 @@ public final class PodMetricsClient {
   }
 
   /// `completion` is called once, asynchronously.
-  func fetchUsage(
+  func fetchPodMetrics(
     _ query: PodMetricsRequest, completion: @escaping (PodMetricsResponse.Outcome) -> Void
   ) {
     waiting.append((query, completion))

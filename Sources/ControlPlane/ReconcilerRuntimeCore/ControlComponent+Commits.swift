@@ -15,7 +15,7 @@ struct InFlightCommit: Hashable, Sendable {
   /// For each write, the index of the informer that watches its key, if any.
   let writtenInformers: [Int?]
   let comparedKeys: [Bytes]
-  let ticket: SharedKeyWritePipeline.TransactionHandle
+  let transactionHandle: SharedKeyWritePipeline.TransactionHandle
   let sentAt: Instant
 }
 
@@ -86,21 +86,23 @@ extension ControlComponent {
     context.manager = runners[index].fieldManager
     if let keyState = runners[index].keyStates[key] {
       context.savedState = keyState.savedState
-      context.usage = keyState.usageResponse
+      context.podMetrics = keyState.podMetricsResponse
       context.externalCallOutcome = keyState.externalCallOutcome
     }
     context.plantedBug = configuration.plantedBug
     view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved out, so that the reconciler mutates it without a copy.
     context.index = runners[index].viewIndex.take()
-    visitCount.withLock { $0 = 0 }
+    scannedObjectCount.withLock { $0 = 0 }
     let plan = reconcile(index, key, context: &context)
     runners[index].viewIndex = context.index.take()
     runners[index].counters.plans += 1
-    if let usageRequest = plan.usageRequest { requestUsage(usageRequest, for: key, of: index) }
+    if let usageRequest = plan.podMetricsRequest {
+      requestPodMetrics(usageRequest, for: key, of: index)
+    }
     if let externalCall = plan.externalCall { startExternalCall(externalCall, for: key, of: index) }
     var run = PlanExecution(plan, context: context)
-    run.pause = Limits.pauseDuration(afterVisiting: visitCount.withLock { $0 })
+    run.pause = Limits.pauseDuration(afterVisiting: scannedObjectCount.withLock { $0 })
     if let awaited = plan.awaitedRevision, awaited > view.syncedRevision {
       run.shouldRequeue = true
       for informer in runners[index].informers where informers[informer].revision < awaited {
@@ -241,7 +243,7 @@ extension ControlComponent {
     let commit = InFlightCommit(
       reconciler: index, term: runners[index].term, key: key, fence: fence,
       writtenInformers: transaction.writes.map { informerOfCollection[$0.key.collection] },
-      comparedKeys: transaction.compares.map(\.key), ticket: ticket, sentAt: now.instant)
+      comparedKeys: transaction.compares.map(\.key), transactionHandle: ticket, sentAt: now.instant)
     sendStoreCall(.txn(request), for: .commit(commit))
   }
 
@@ -278,7 +280,7 @@ extension ControlComponent {
   // MARK: - Responses
 
   mutating func handleCommitResult(_ commit: InFlightCommit, _ result: StoreResult) {
-    pipeline.completeTransaction(commit.ticket, with: result)
+    pipeline.completeTransaction(commit.transactionHandle, with: result)
     let index = commit.reconciler
     let isFenced = isRejectedByFence(commit, result)
     updateCounters(result, isFenced: isFenced, for: index)
@@ -303,7 +305,7 @@ extension ControlComponent {
       if isStandby { lastStandbyConflict = now.instant }
       run.recordStepFailure()
       // Conflicts on a quota or other shared key are expected, so retry without backoff.
-      if commit.ticket.isShared { run.shouldRequeue = true }
+      if commit.transactionHandle.isShared { run.shouldRequeue = true }
       // Retry only after the informers have caught up with the store.
       let revision = response.header?.revision ?? 0
       for informer in informers.indices where informers[informer].revision < revision {

@@ -14,34 +14,37 @@ public struct WaitingReconcileID: Hashable, Sendable {
 struct WorkKeyState: Sendable {
   var savedState: (any Sendable)?
   /// A key has at most one usage request in flight.
-  var usageRequest: PodMetricsRequest?
-  var usageResponse: PodMetricsResponse?
+  var podMetricsRequest: PodMetricsRequest?
+  var podMetricsResponse: PodMetricsResponse?
   var hasExternalCallInFlight = false
   var externalCallOutcome: ExternalProgramCall.Outcome?
 
   var isEmpty: Bool {
-    savedState == nil && usageRequest == nil && usageResponse == nil && !hasExternalCallInFlight
+    savedState == nil && podMetricsRequest == nil && podMetricsResponse == nil
+      && !hasExternalCallInFlight
       && externalCallOutcome == nil
   }
 }
 
 /// Handles usage requests, external calls and the saved state of keys.
 extension ControlComponent {
-  mutating func requestUsage(_ usageRequest: PodMetricsRequest, for key: WorkKey, of index: Int) {
-    guard runners[index].keyStates[key]?.usageRequest == nil else { return }
-    runners[index].keyStates[key, default: WorkKeyState()].usageRequest = usageRequest
+  mutating func requestPodMetrics(
+    _ usageRequest: PodMetricsRequest, for key: WorkKey, of index: Int
+  ) {
+    guard runners[index].keyStates[key]?.podMetricsRequest == nil else { return }
+    runners[index].keyStates[key, default: WorkKeyState()].podMetricsRequest = usageRequest
     let ticket = WaitingReconcileID(reconciler: index, term: runners[index].term, key: key)
     emit(.requestUsage(ticket, usageRequest))
   }
 
-  mutating func handleUsageResponse(
+  mutating func handlePodMetricsResponse(
     _ ticket: WaitingReconcileID, _ outcome: PodMetricsResponse.Outcome
   ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term,
-      let usageRequest = runners[index].keyStates[key]?.usageRequest.take()
+      let usageRequest = runners[index].keyStates[key]?.podMetricsRequest.take()
     else { return }
-    runners[index].keyStates[key]?.usageResponse = PodMetricsResponse(
+    runners[index].keyStates[key]?.podMetricsResponse = PodMetricsResponse(
       to: usageRequest, outcome, received: now.wall)
     runners[index].queue.add(key)
   }
@@ -72,7 +75,7 @@ extension ReconcilerRunner {
     guard context.savedState != nil || !keyStates.isEmpty else { return }
     var keyState = keyStates[key] ?? WorkKeyState()
     keyState.savedState = context.savedState
-    if keyState.usageResponse == context.usage { keyState.usageResponse = nil }
+    if keyState.podMetricsResponse == context.podMetrics { keyState.podMetricsResponse = nil }
     if context.externalCallOutcome != nil { keyState.externalCallOutcome = nil }
     keyStates[key] = keyState.isEmpty ? nil : keyState
   }

@@ -6,7 +6,7 @@ import ReconcilerKit
 import Registry
 
 /// A Warning event that the component records on its own behalf.
-struct PendingWarning: Sendable {
+struct PendingWarningEvent: Sendable {
   let object: ObjectKey
   let reason: String
   let message: String
@@ -21,7 +21,7 @@ extension ControlComponent {
     warnings.removeAll { [now] in $0.expiry < now.instant }
     guard warnings.count < Self.warningsMax else { return }
     warnings.append(
-      PendingWarning(
+      PendingWarningEvent(
         object: object, reason: reason, message: message, expiry: now.instant + .seconds(60)))
   }
 

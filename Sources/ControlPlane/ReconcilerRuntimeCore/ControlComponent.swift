@@ -105,13 +105,13 @@ public struct ControlComponent: Core, Sendable {
   var lifecycle = Lifecycle.notStarted
   var view = ClusterView()
   /// The number of objects that the current plan has visited.
-  let visitCount = Guarded(0)
+  let scannedObjectCount = Guarded(0)
   var isInColdStandby: Bool
   var bufferedEvents = StandbyEventBuffer()
   /// When a write of this process last conflicted with another one while it was a standby.
   var lastStandbyConflict: Instant?
   /// The subtrees that the cache's objects share.
-  var subtrees = SharedSubtrees.forAPIObjects
+  var subtrees = SubtreeInterner.forAPIObjects
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
   /// groups come last, and change with the CRDs.
   var collections: [KeyCollection]
@@ -127,7 +127,7 @@ public struct ControlComponent: Core, Sendable {
   var eventLease = EventLease()
   var pipeline = SharedKeyWritePipeline()
   var quarantine: KeyQuarantine
-  var warnings: [PendingWarning] = []
+  var warnings: [PendingWarningEvent] = []
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
@@ -169,7 +169,7 @@ public struct ControlComponent: Core, Sendable {
         reconciler, registry: registry,
         informers: sorted.indices.filter { read.contains(sorted[$0]) }, informerCount: sorted.count)
     }
-    view.visitCount = visitCount
+    view.scannedObjectCount = scannedObjectCount
     for index in runners.indices { runners[index].registry.plantedBug = configuration.plantedBug }
   }
 
@@ -205,7 +205,7 @@ public struct ControlComponent: Core, Sendable {
       (.stopping, .store(.completed(let id, let result))):
       handleStoreResult(id, result)
     case (.running, .store(.delivered(let id, let delivery))): handleWatchDelivery(id, delivery)
-    case (.running, .usage(let ticket, let outcome)): handleUsageResponse(ticket, outcome)
+    case (.running, .usage(let ticket, let outcome)): handlePodMetricsResponse(ticket, outcome)
     case (.running, .externalCallFinished(let ticket, let outcome)):
       handleExternalCallOutcome(ticket, outcome)
     case (.running, .admitted(let ticket, let outcome)): handleAdmissionResult(ticket, outcome)

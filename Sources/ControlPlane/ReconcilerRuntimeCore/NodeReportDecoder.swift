@@ -24,7 +24,7 @@ enum NodeReportDecoder {
   }
 
   static func decode(
-    _ value: Bytes, at key: StoreKey, sharing subtrees: inout SharedSubtrees
+    _ value: Bytes, at key: StoreKey, sharing subtrees: inout SubtreeInterner
   ) throws(Failure) -> JSONObject {
     if value.isEmpty { return JSONObject() }
     guard value.count <= bytesMax else { throw Failure(reason: "larger than \(bytesMax) bytes") }

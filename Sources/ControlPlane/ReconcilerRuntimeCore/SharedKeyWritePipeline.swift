@@ -23,7 +23,7 @@ public struct SharedKeyWritePipeline: Sendable {
 
   fileprivate struct PendingUpdatePosition: Hashable, Sendable {
     let key: StoreKey
-    let chain: UInt64
+    let pendingUpdatesID: UInt64
     let roundTrip: Int
   }
 
@@ -44,7 +44,7 @@ public struct SharedKeyWritePipeline: Sendable {
   /// push it over the store's size limit.
   private static let requestBytesMax = 1 << 20
 
-  private var chains: [StoreKey: PendingKeyUpdates] = [:]
+  private var pendingUpdates: [StoreKey: PendingKeyUpdates] = [:]
   private var lastID: UInt64 = 0
 
   public init() {}
@@ -57,7 +57,7 @@ public struct SharedKeyWritePipeline: Sendable {
     var ticket = TransactionHandle()
     guard !transaction.sharedUpdates.isEmpty else { return ticket }
     ticket.isShared = true
-    chains = chains.filter { key, chain in
+    pendingUpdates = pendingUpdates.filter { key, chain in
       chain.inFlight > 0 || view[key]?.modRevision ?? .max < chain.committedRevision
     }
     var rebased = request
@@ -71,9 +71,10 @@ public struct SharedKeyWritePipeline: Sendable {
     guard rebased.encodedLength <= Self.requestBytesMax else { return ticket }
     request = rebased
     for (key, chain) in extended {
-      chains[key] = chain
+      pendingUpdates[key] = chain
       ticket.positions.append(
-        PendingUpdatePosition(key: key, chain: chain.id, roundTrip: chain.roundTrips + 1))
+        PendingUpdatePosition(key: key, pendingUpdatesID: chain.id, roundTrip: chain.roundTrips + 1)
+      )
     }
     return ticket
   }
@@ -90,7 +91,7 @@ public struct SharedKeyWritePipeline: Sendable {
       case .modRevision(let read)? = request.compare[compare].targetUnion
     else { return nil }
     var json: JSONObject? = update.new
-    if let chain = chains[update.key] {
+    if let chain = pendingUpdates[update.key] {
       guard chain.roundTrips < Self.roundTripsMax else { return nil }
       json = update.rebased(onto: chain.json)
       request.compare[compare] = Compare(target: .value, key: key, targetUnion: .value(chain.bytes))
@@ -101,7 +102,7 @@ public struct SharedKeyWritePipeline: Sendable {
     }
     guard let json else { return nil }
     lastID += 1
-    var chain = chains[update.key] ?? PendingKeyUpdates(id: lastID)
+    var chain = pendingUpdates[update.key] ?? PendingKeyUpdates(id: lastID)
     (chain.json, chain.bytes) = (json, json.bytes)
     chain.inFlight += 1
     request.success[write] = RequestOp(request: .put(PutRequest(key: key, value: chain.bytes)))
@@ -110,15 +111,17 @@ public struct SharedKeyWritePipeline: Sendable {
 
   public mutating func completeTransaction(_ ticket: TransactionHandle, with result: StoreResult) {
     for position in ticket.positions {
-      guard var chain = chains[position.key], chain.id == position.chain else { continue }
+      guard var chain = pendingUpdates[position.key], chain.id == position.pendingUpdatesID else {
+        continue
+      }
       guard case .txn(let response) = result, response.succeeded else {
-        chains[position.key] = nil
+        pendingUpdates[position.key] = nil
         continue
       }
       chain.inFlight -= 1
       chain.committedRevision = max(chain.committedRevision, response.header?.revision ?? 0)
       chain.roundTrips = max(chain.roundTrips, position.roundTrip)
-      chains[position.key] = chain
+      pendingUpdates[position.key] = chain
     }
   }
 }

@@ -18,7 +18,7 @@ extension StoredObject {
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false
   ) throws(UndecodableObjectError) {
-    var unshared = SharedSubtrees(below: [])
+    var unshared = SubtreeInterner(below: [])
     try self.init(decoding: kv, keepsText: keepsText, sharing: &unshared)
   }
 
@@ -26,7 +26,7 @@ extension StoredObject {
   /// kinds in `asText` retain only their text, not a parsed tree.
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false, asText kinds: Set<Kind> = [],
-    sharing subtrees: inout SharedSubtrees
+    sharing subtrees: inout SubtreeInterner
   ) throws(UndecodableObjectError) {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
     let isTextOnly = Self.shouldKeepAsText(key, kv.value, kinds)
@@ -41,7 +41,7 @@ extension StoredObject {
   /// that `JSONMemberOffsets` does not accept is parsed immediately, so that errors are thrown
   /// here. The object retains its text.
   public static func decodingLazily(
-    _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SharedSubtrees>
+    _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SubtreeInterner>
   ) throws(UndecodableObjectError) -> StoredObject {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
     let unread = StoredObject(
@@ -68,7 +68,7 @@ extension StoredObject {
   }
 
   private static func decodeJSON(
-    of kv: KeyValue, at key: StoreKey, _ subtrees: inout SharedSubtrees
+    of kv: KeyValue, at key: StoreKey, _ subtrees: inout SubtreeInterner
   ) throws(UndecodableObjectError) -> JSONObject {
     switch key {
     case .heartbeat, .candidate, .record: return JSONObject()
@@ -100,10 +100,10 @@ extension StoredObject {
   }
 }
 
-extension SharedSubtrees {
+extension SubtreeInterner {
   /// The parts of API objects that the pods of one owner, or successive versions, have in common.
-  public static var forAPIObjects: SharedSubtrees {
-    SharedSubtrees(below: [
+  public static var forAPIObjects: SubtreeInterner {
+    SubtreeInterner(below: [
       "affinity", "conditions", "containers", "fieldsV1", "initContainers", "labels",
       "ownerReferences", "securityContext", "selector", "state", "tolerations",
       "topologySpreadConstraints", "volumes",

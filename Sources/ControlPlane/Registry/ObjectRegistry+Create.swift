@@ -16,32 +16,35 @@ extension ObjectRegistry {
     let admission = context.admission
     let isReplicable = kind == .pod && !view.admission.mutates
     var object: JSONObject
-    if isReplicable, let replica = context.lastPreparedPod?.admittedReplica(for: json) {
+    if isReplicable, let replica = context.lastAdmittedPod?.admittedReplica(for: json) {
       object = replica
-      object.metadata.uid = ObjectNames.generateUID(&context.random)
+      object.metadata.uid = ObjectNameGenerator.generateUID(&context.random)
       try requireActiveNamespace(of: kind, object, in: view, into: &transaction)
     } else {
       object = try prepareObject(new: json, of: kind, in: view, &context, &transaction)
       if isReplicable {
-        context.lastPreparedPod = AdmittedPodCache(submitted: json, prepared: object)
+        context.lastAdmittedPod = AdmittedPodCache(submitted: json, prepared: object)
       }
     }
     let key = Self.key(of: kind, object)
     if !json.metadata.resourceVersion.isEmpty {
       // In Kubernetes the storage layer rejects this, after admission.
-      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(
+        object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       throw .failed("resourceVersion should not be set on objects to be created")
     }
     if let other = view[key] {
       if admission.admitsNoOpWrites {
-        try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+        try runValidatingAdmission(
+          object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       }
       throw other.meta.isBeingDeleted
         ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
     }
     let allocations = try allocateAddressesAndPorts(
       for: key, &object, in: view, &context, &transaction)
-    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+    try runValidatingAdmission(
+      object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
     transaction.addCompare(.object(key), modRevision: 0)
     transaction.put(key, object)
     transaction.writes += allocations
@@ -65,7 +68,9 @@ extension ObjectRegistry {
     Self.updateManagedFields(context, from: nil, to: &object, of: kind)
     try runBuiltInMutatingAdmission(new: &object, kind, rules, in: view, &context.random)
     let sent = object
-    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
+    try runMutatingAdmission(
+      &object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations
+    ) {
       patched throws(WriteRejection) in
       try Self.restoreSystemFields(ofNew: sent, in: &patched)
       Self.setDefaults(ofNew: &patched, kind, rules)
@@ -97,7 +102,7 @@ extension ObjectRegistry {
       meta.name = generateUnusedName(kind, for: meta, in: view, &context.random)
     }
     for name in clearedOnCreate { meta.json[name] = nil }
-    meta.uid = ObjectNames.generateUID(&context.random)
+    meta.uid = ObjectNameGenerator.generateUID(&context.random)
     meta.creationTimestamp = context.now
     meta.generation = rules.countsGenerations ? 1 : 0
     object.metadata = meta
@@ -188,11 +193,11 @@ extension ObjectRegistry {
     _ kind: Kind, for meta: MetaV1.ObjectMeta, in view: ClusterView, _ random: inout PRNG
   ) -> String {
     let namespace = kind.isNamespaced ? meta.namespace : ""
-    var name = ObjectNames.generateName(meta.generateName, &random)
+    var name = ObjectNameGenerator.generateName(meta.generateName, &random)
     guard kind.isNamespaced != namespace.isEmpty else { return name }
     for _ in 1..<nameAttemptsMax
     where view[ObjectKey(kind, namespace: namespace, name: name)] != nil {
-      name = ObjectNames.generateName(meta.generateName, &random)
+      name = ObjectNameGenerator.generateName(meta.generateName, &random)
     }
     return name
   }

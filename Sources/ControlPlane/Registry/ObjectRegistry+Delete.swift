@@ -48,7 +48,8 @@ extension ObjectRegistry {
     if plantedBug.is(.droppedFinalizer) { isRetained = remainingGrace > 0 }
     let isNoOp = isRetained && object == old.json
     if !isNoOp || context.admission.admitsNoOpWrites {
-      try admitDeletion(of: old, options, in: view, context.admission, &transaction.notes)
+      try admitDeletion(
+        of: old, options, in: view, context.admission, &transaction.warningsAndAnnotations)
     }
     if isNoOp { return }
     transaction.addCompare(old.key, modRevision: old.modRevision)

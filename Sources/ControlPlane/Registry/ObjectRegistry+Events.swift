@@ -19,7 +19,7 @@ extension ObjectRegistry {
     guard let namespace = view[ObjectKey(.namespace, name: namespaceName)],
       !Self.isTerminating(namespace)
     else { return }
-    let name = ObjectNames.generateEventName(of: regarding.name, &context.random)
+    let name = ObjectNameGenerator.generateEventName(of: regarding.name, &context.random)
     let key = StoreKey.object(ObjectKey(.event, namespace: namespaceName, name: name))
     let now = JSONValue.string(context.now.rfc3339)
     var involved: JSONObject = JSONObject([
@@ -34,7 +34,7 @@ extension ObjectRegistry {
       "apiVersion": .string(Kind.event.apiVersion), "kind": .string(Kind.event.name),
       "metadata": [
         "name": .string(name), "namespace": .string(namespaceName),
-        "uid": .string(ObjectNames.generateUID(&context.random)), "creationTimestamp": now,
+        "uid": .string(ObjectNameGenerator.generateUID(&context.random)), "creationTimestamp": now,
       ], "involvedObject": .object(involved), "reason": .string(planned.reason),
       "message": .string(Self.truncatedMessage(planned.message)),
       "source": ["component": .string(writer)], "firstTimestamp": now, "lastTimestamp": now,

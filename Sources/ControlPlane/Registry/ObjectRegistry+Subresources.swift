@@ -24,7 +24,9 @@ extension ObjectRegistry {
     let attempt = WriteAttempt(
       operation: .update, kind: key.kind, old: old, subresource: subresource.rawValue)
     let managedFields = object["metadata"]?["managedFields"]
-    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
+    try runMutatingAdmission(
+      &object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations
+    ) {
       patched in
       patched = Self.withSubresourceFields(
         subresource, of: patched, current, key.kind, at: context.now)
@@ -32,7 +34,7 @@ extension ObjectRegistry {
     }
     guard object != current else {
       return try runValidatingAdmission(
-        object, attempt, in: view, admission, notes: &transaction.notes)
+        object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
     }
     if key.kind == .pod, object["spec"] != current["spec"] {
       object.metadata.generation = old.meta.generation &+ 1
@@ -43,7 +45,8 @@ extension ObjectRegistry {
     if subresource == .ephemeralContainers {
       try ServiceAccountAdmission.checkSecrets(of: object, replacing: current, in: view)
     }
-    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+    try runValidatingAdmission(
+      object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind) {
       transaction.remove(key, finalState: object)

@@ -39,7 +39,7 @@ extension ObjectRegistry {
       return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
     let isMutated = try runMutatingAdmission(
-      &desired, attempt, in: view, admission, notes: &transaction.notes
+      &desired, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations
     ) {
       patched throws(WriteRejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
@@ -51,22 +51,27 @@ extension ObjectRegistry {
       Self.restoreManagedFieldsIfUnchanged(of: before, in: &object)
     }
     if admission.admitsNoOpWrites || isMutated, object == before {
-      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(
+        object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
     before = before.preservingQuantityFormats(of: object, kind: key.kind)
     var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
-    errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
+    errors +=
+      key.kind.custom?.errors(in: object, replacing: before, &transaction.warningsAndAnnotations)
+      ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind) {
-      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(
+        object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       transaction.remove(key, finalState: object)
       releaseAddressesAndPorts(before, at: key, into: &transaction)
     } else {
       let allocations = try allocateAddressesAndPorts(
         for: key, &object, replacing: before, in: view, &context, &transaction)
-      try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      try runValidatingAdmission(
+        object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       transaction.put(key, object)
       transaction.writes += allocations
       try Self.enforceLimitsAndQuota(
@@ -142,7 +147,7 @@ extension ObjectRegistry {
       context, from: current, to: &object, of: key.kind, subresource: "status")
     let managedFields = object["metadata"]?["managedFields"]
     let isMutated = try runMutatingAdmission(
-      &object, attempt, in: view, admission, notes: &transaction.notes
+      &object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations
     ) {
       patched in
       rules.defaults(&patched)
@@ -154,10 +159,12 @@ extension ObjectRegistry {
       object == current
       ? [] : Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules)
     errors +=
-      key.kind.custom?.errors(in: object, replacing: current, statusOnly: true, &transaction.notes)
+      key.kind.custom?.errors(
+        in: object, replacing: current, statusOnly: true, &transaction.warningsAndAnnotations)
       ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
-    try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+    try runValidatingAdmission(
+      object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
     guard object != current else { return }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind), !Self.isReadyForRemoval(current, key.kind) {
@@ -192,7 +199,7 @@ extension ObjectRegistry {
     let key = Self.objectKey(of: pod)
     precondition(key.kind == .pod && !targetNode.isEmpty, "pods are bound to nodes")
     let node = try admitBinding(
-      of: pod, to: targetNode, in: view, context.admission, &transaction.notes)
+      of: pod, to: targetNode, in: view, context.admission, &transaction.warningsAndAnnotations)
     func conflict(_ reason: String) -> WriteRejection {
       .conflict(.binding, name: key.name, reason: "pod \(key.name) \(reason)")
     }

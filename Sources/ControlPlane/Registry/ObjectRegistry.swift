@@ -52,7 +52,7 @@ public struct ObjectRegistry: Sendable {
       plantedBug.is(.twoPodsInOneTxn) || Self.hasNoDuplicateWrites(step),
       "a step writes one object of a collection")
     var transaction = step.admittedTransaction ?? ObjectTransaction()
-    defer { context.admission.notes.add(transaction.notes) }
+    defer { context.admission.warningsAndAnnotations.add(transaction.warningsAndAnnotations) }
     for intent in step.intents where step.admittedTransaction == nil || intent.objectKind == nil {
       let intent = try Self.resolvingCRD(intent, in: view, into: &transaction)
       try addWrites(intent, in: view, context: &context, into: &transaction)
@@ -60,7 +60,7 @@ public struct ObjectRegistry: Sendable {
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {
       recordEvent(event, in: view, context: &context, into: &transaction)
     }
-    for guarded in step.guards {
+    for guarded in step.preconditions {
       transaction.addCompare(.init(key: guarded.key.bytes, revision: guarded.revision))
     }
     try TransactionValidator.validateWrites(

@@ -80,12 +80,12 @@ enum ServiceAccountAdmission {
     in spec: inout CoreV1.PodSpec, controller: String?, _ random: inout PRNG
   ) {
     let existing = spec.volumes.map(\.name).first { $0.hasPrefix(volumePrefix) }
-    var name = existing ?? ObjectNames.generateName(volumePrefix, &random)
+    var name = existing ?? ObjectNameGenerator.generateName(volumePrefix, &random)
     if existing == nil, let controller {
       // Derive the volume name from the controller, so that its pods have identical containers,
       // which caches can share.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
-      name = ObjectNames.generateName(volumePrefix, &seeded)
+      name = ObjectNameGenerator.generateName(volumePrefix, &seeded)
     }
     var isMounted = false
     let mount = CoreV1.VolumeMount {

@@ -99,9 +99,9 @@ extension ImageDirectory {
   /// pod directory no longer exists. The caller must hold the lock.
   private func pruneAndListImageUsers() throws -> [ContentDigest: String] {
     var holders: [ContentDigest: String] = [:]
-    for name in try Files.list(holds) {
+    for name in try Files.list(pinsDirectory) {
       guard let id = ContentDigest("sha256:" + name.prefix { $0 != "-" }) else { continue }
-      let link = holds + "/" + name
+      let link = pinsDirectory + "/" + name
       if Files.exists(link) {
         holders[id] = try Files.linkTarget(link)
       } else {

@@ -29,7 +29,7 @@ public struct ImageDirectory: Sendable {
   var directories: String { path + "/directories" }
   var metadata: String { path + "/metadata" }
   var partial: String { path + "/partial" }
-  var holds: String { path + "/holds" }
+  var pinsDirectory: String { path + "/holds" }
   var work: String { path + "/work" }
 
   /// Returns the path of a manifest, a configuration or a compressed layer.
@@ -63,7 +63,7 @@ public struct ImageDirectory: Sendable {
     return try mapErrorsToImageError(to: "mark the image as in use") {
       try withLock {
         guard let image = choose(try readCatalog()) else { return nil }
-        let link = "\(holds)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
+        let link = "\(pinsDirectory)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
         do throws(Errno) { try Files.makeSymbolicLink(link, to: holder) } catch {
           guard error == .exists else { throw error }
         }
@@ -91,7 +91,7 @@ public struct ImageDirectory: Sendable {
 
   /// The directories are private, because layers contain devices and setuid programs.
   func createDirectories() throws(Errno) {
-    for directory in [path, blobs, layers, directories, metadata, partial, holds, work] {
+    for directory in [path, blobs, layers, directories, metadata, partial, pinsDirectory, work] {
       try Files.makeDirectories(directory)
     }
   }

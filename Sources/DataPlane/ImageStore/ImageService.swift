@@ -20,7 +20,7 @@ public final class ImageService {
   private let garbageCollectionPool: WorkerPool
   /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
   private var pulls: [PullKey: [ImageRequester]] = [:]
-  public var collectionPolicy = ImageGCPolicy()
+  public var gcPolicy = ImageGCPolicy()
   private var isCollecting = false
   private var isClosed = false
   /// Returns the node's credentials for an image. It runs on a pull thread, and may block.
@@ -95,8 +95,8 @@ public final class ImageService {
   }
 
   private func collectGarbage(isUrgent: Bool, completion: @escaping () -> Void) {
-    offload(to: garbageCollectionPool) { [directory, collectionPolicy] in
-      try directory.collectGarbage(isUrgent: isUrgent, policy: collectionPolicy)
+    offload(to: garbageCollectionPool) { [directory, gcPolicy] in
+      try directory.collectGarbage(isUrgent: isUrgent, policy: gcPolicy)
     } completion: { [self] outcome in
       defer { completion() }
       switch outcome {

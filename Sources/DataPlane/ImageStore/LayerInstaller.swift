@@ -30,7 +30,7 @@ struct LayerInstaller: Sendable {
     let actual = try Files.open(store.blobPath(blob), .read).readTar(unpacker.handle)
     guard actual == diffID else { throw ImageError.wrongDiffID(expected: diffID, actual: actual) }
     let directories = try unpacker.finish()
-    try Files.open(temporaryDirectoriesFilePath(index), [.write, .create]).write(
+    try Files.open(temporaryDirectoryPropertiesFilePath(index), [.write, .create]).write(
       directories.encoded)
     if isPresent { try Mounts.removeTree(temporaryPaths[index]) }
   }
@@ -40,7 +40,7 @@ struct LayerInstaller: Sendable {
     let layers = zip(temporaryPaths, image.diffIDs.map(store.layerPath)).map(FileMove.init)
     let lists = temporaryPaths.indices.map {
       FileMove(
-        source: temporaryDirectoriesFilePath($0),
+        source: temporaryDirectoryPropertiesFilePath($0),
         target: store.directoryPropertiesFilePath(image.diffIDs[$0]))
     }
     let metadata = FileMove(
@@ -67,7 +67,7 @@ struct LayerInstaller: Sendable {
     var currentPath: String { Files.exists(target) ? target : source }
   }
 
-  private func temporaryDirectoriesFilePath(_ index: Int) -> String {
+  private func temporaryDirectoryPropertiesFilePath(_ index: Int) -> String {
     temporaryPaths[index] + ".directories"
   }
 

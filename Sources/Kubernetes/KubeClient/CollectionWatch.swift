@@ -7,7 +7,7 @@ import Transport
 
 /// Sends the requests of a `ListWatchStateMachine`, on the loop's thread.
 final class CollectionWatch {
-  private var follower: ListWatchStateMachine
+  private var stateMachine: ListWatchStateMachine
   private let route: APITransport
   private let loop: EventLoop
   private let output: AsyncStream<CollectionChange>.Continuation
@@ -23,7 +23,7 @@ final class CollectionWatch {
     _ path: String, route: APITransport, loop: EventLoop,
     sendingTo output: AsyncStream<CollectionChange>.Continuation
   ) {
-    follower = ListWatchStateMachine(path: path)
+    stateMachine = ListWatchStateMachine(path: path)
     self.route = route
     self.loop = loop
     self.output = output
@@ -42,26 +42,26 @@ final class CollectionWatch {
   private func sendRequest() {
     let maximumDuration = Duration.seconds(ListWatchStateMachine.watchSeconds) + Self.timeout
     timer = loop.schedule(after: maximumDuration) { [self] in handle(.failed(.timedOut)) }
-    stream = route.stream(follower.target, headTimeout: Self.timeout, handler: handle)
+    stream = route.stream(stateMachine.target, headTimeout: Self.timeout, handler: handle)
   }
 
   private func handle(_ event: HTTPStreamEvent) {
     var changes: [CollectionChange] = []
     do throws(APIFailure) {
       switch event {
-      case .head(let status, _): follower.beginResponse(status: Int(status.rawValue))
-      case .body(let bytes): try follower.receive(bytes, into: &changes)
+      case .head(let status, _): stateMachine.beginResponse(status: Int(status.rawValue))
+      case .body(let bytes): try stateMachine.receive(bytes, into: &changes)
       case .failed(let error): throw route.notRespondingError(error)
       case .end:
-        try follower.endResponse(into: &changes)
+        try stateMachine.endResponse(into: &changes)
         // Continue immediately only after a list, because a server that is shutting down closes
         // every new watch right away.
         scheduleRequest(after: changes.isEmpty ? Backoff.ofCalls.first : .zero)
       }
     } catch {
-      follower.handleFailure(error, into: &changes)
+      stateMachine.handleFailure(error, into: &changes)
       scheduleRequest(
-        after: Backoff.ofCalls.delay(afterFailures: follower.failures, random: &random))
+        after: Backoff.ofCalls.delay(afterFailures: stateMachine.failures, random: &random))
     }
     for change in changes { output.yield(change) }
   }

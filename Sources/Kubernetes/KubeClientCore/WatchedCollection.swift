@@ -26,17 +26,17 @@ public struct WatchedCollection: Hashable, Sendable {
   }
 
   public var path: String {
-    address(of: "").collectionPath + (label.map { "?labelSelector=\($0)" } ?? "")
+    objectReference(of: "").collectionPath + (label.map { "?labelSelector=\($0)" } ?? "")
   }
 
   /// Returns a reference to an object. The namespace defaults to that of the collection.
-  public func address(of name: String, in namespace: String? = nil) -> APIObjectReference {
+  public func objectReference(of name: String, in namespace: String? = nil) -> APIObjectReference {
     APIObjectReference(apiVersion, kind, namespace: namespace ?? self.namespace, name: name)
   }
 
   public func selects(_ object: JSONValue) -> Bool {
     guard let found = APIObjectReference(of: object),
-      found == address(of: found.name, in: namespace ?? found.namespace)
+      found == objectReference(of: found.name, in: namespace ?? found.namespace)
     else { return false }
     return label.map { object["metadata"]?["labels"]?[$0]?.string != nil } ?? true
   }

@@ -8,13 +8,13 @@ final class LazyObjectText: Sendable {
   private let text: Bytes
   private let key: StoreKey
   private let retainsTree: Bool
-  private let subtrees: Guarded<SharedSubtrees>
+  private let subtrees: Guarded<SubtreeInterner>
   private let parsed = LazyValue<ParsedObjectContent>()
 
   /// Returns nil if the text must be parsed immediately: `JSONMemberOffsets` does not support it,
   /// it exceeds the parser's size limit, or its `metadata.name` may not match its key.
   init?(
-    _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
+    _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SubtreeInterner>
   ) {
     guard case .object(let object) = key, text.count <= JSONOptions().bytesMax,
       let outline = JSONMemberOffsets(text),

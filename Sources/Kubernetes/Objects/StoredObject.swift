@@ -41,7 +41,7 @@ public final class StoredObject: Sendable {
   /// nil if the text must be parsed immediately, because it may not be a valid object.
   public init?(
     key: StoreKey, unparsed value: Bytes, createRevision: Int64, modRevision: Int64, lease: Int64,
-    retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
+    retainsTree: Bool, sharing subtrees: Guarded<SubtreeInterner>
   ) {
     guard let text = LazyObjectText(value, at: key, retainsTree: retainsTree, sharing: subtrees)
     else { return nil }

@@ -22,7 +22,7 @@ public enum Keelson {
     // busy pod.
     if arguments.first == Command.dns.name { CPUPriority.preferLowLatency() }
     var arguments = withCommandFirst(arguments)
-    do { arguments = try UnprivilegedStart.dropPrivileges(ifRequestedBy: arguments) } catch {
+    do { arguments = try PrivilegeDropper.dropPrivileges(ifRequestedBy: arguments) } catch {
       printError("cannot drop privileges: \(error)")
       return 1
     }

@@ -25,7 +25,7 @@ extension Command {
     return flags
   } runAsync: { values, loop in
     let shutdown = NodeShutdownRequest(
-      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
+      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostBootIdentity.bootID(),
       graceSeconds: try values.graceSeconds("grace-period"),
       criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
     let files = try values.shutdownFiles()

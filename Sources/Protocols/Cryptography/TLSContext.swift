@@ -110,7 +110,7 @@ public final class TLSContext: Sendable {
   private struct LoadedContext: Sendable {
     var context: OpenSSLContextHandle
     /// The file metadata at the last load attempt.
-    var stamps: [FileVersion?]
+    var fileVersions: [FileVersion?]
     var reloadFailure: CryptoError?
     var reloadCount = 0
   }
@@ -138,17 +138,19 @@ public final class TLSContext: Sendable {
   /// certificate.
   private static func load(_ settings: TLSSettings) throws(CryptoError) -> LoadedContext {
     let before = fileVersions(of: settings)
-    do { return LoadedContext(context: try OpenSSLContextHandle(settings), stamps: before) } catch {
+    do {
+      return LoadedContext(context: try OpenSSLContextHandle(settings), fileVersions: before)
+    } catch {
       if case .keyMismatch = error, let pending = settings.credentials?.pending {
         var renewed = settings
         renewed.credentials = pending
         if let context = try? OpenSSLContextHandle(renewed) {
-          return LoadedContext(context: context, stamps: before)
+          return LoadedContext(context: context, fileVersions: before)
         }
       }
       let after = fileVersions(of: settings)
       guard after != before else { throw error }
-      return LoadedContext(context: try OpenSSLContextHandle(settings), stamps: after)
+      return LoadedContext(context: try OpenSSLContextHandle(settings), fileVersions: after)
     }
   }
 
@@ -186,8 +188,8 @@ public final class TLSContext: Sendable {
   private func currentContext() -> OpenSSLContextHandle {
     let stamps = TLSContext.fileVersions(of: settings)
     return loaded.withLock { loaded in
-      guard loaded.stamps != stamps else { return loaded.context }
-      loaded.stamps = stamps
+      guard loaded.fileVersions != stamps else { return loaded.context }
+      loaded.fileVersions = stamps
       do throws(CryptoError) {
         loaded.context = try OpenSSLContextHandle(settings)
         loaded.reloadFailure = nil

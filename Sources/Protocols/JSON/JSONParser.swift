@@ -57,11 +57,11 @@ extension JSONValue {
   }
 
   /// Like `init(parsing:)`, but reuses the matching entries of `subtrees`.
-  public init(parsing text: Bytes, sharing subtrees: inout SharedSubtrees) throws(JSONError) {
+  public init(parsing text: Bytes, sharing subtrees: inout SubtreeInterner) throws(JSONError) {
     var parser = JSONParser(text: text.array, options: JSONOptions())
     parser.subtrees = subtrees
     // Drop the second reference, so that a mutation does not copy the table.
-    subtrees = SharedSubtrees(below: [])
+    subtrees = SubtreeInterner(below: [])
     defer { if let updated = parser.subtrees { subtrees = updated } }
     self = try parser.parseDocument()
   }
@@ -75,7 +75,7 @@ struct JSONParser {
   /// component.
   private(set) var duplicates: [String] = []
   private static let duplicatesMax = 100
-  var subtrees: SharedSubtrees?
+  var subtrees: SubtreeInterner?
   /// Shared subtrees do not nest, because each holds a copy of its text.
   private var isInSubtree = false
   /// Stacks of the members and elements of all open objects and arrays. They let each parsed value
@@ -252,7 +252,7 @@ struct JSONParser {
   /// The object may still be malformed.
   private func shareableObjectRange(_ depth: Int) -> Range<Int>? {
     let text = text.span
-    let end = min(text.count, offset + SharedSubtrees.bytes.upperBound)
+    let end = min(text.count, offset + SubtreeInterner.bytes.upperBound)
     var open = 0
     var position = offset
     while position < end {
@@ -269,7 +269,7 @@ struct JSONParser {
       } else if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") {
         open -= 1
         if open == 0 {
-          return SharedSubtrees.bytes.contains(position - offset) ? offset..<position : nil
+          return SubtreeInterner.bytes.contains(position - offset) ? offset..<position : nil
         }
       }
     }

@@ -3,7 +3,7 @@ import Base
 /// A JSON object that is held as its text, and parsed when a member is first read.
 ///
 /// Most of an API object is never read. Unread parts are compared and written as bytes, and a
-/// process stores each distinct part only once; see `SharedSubtrees`.
+/// process stores each distinct part only once; see `SubtreeInterner`.
 final class LazyJSONObject: Sendable {
   let text: Bytes
   /// Whether the compact style writes the object exactly as `text`.

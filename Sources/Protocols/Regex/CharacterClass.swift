@@ -20,14 +20,14 @@ final class CharacterClass: Sendable {
     }
   }
 
-  private let parts: [BracketItem]
+  private let items: [BracketItem]
   private let isNegated: Bool
   private let ignoresCase: Bool
   /// A bitmap of the ASCII members: bit n is set if the class contains scalar n.
   private let ascii: UInt128
 
   init(_ parts: [BracketItem], isNegated: Bool = false, ignoresCase: Bool = false) {
-    (self.parts, self.isNegated, self.ignoresCase) = (parts, isNegated, ignoresCase)
+    (self.items, self.isNegated, self.ignoresCase) = (parts, isNegated, ignoresCase)
     var bits: UInt128 = 0
     if ignoresCase || parts.contains(where: { $0.category != nil }) {
       for scalar: UInt32 in 0..<128 where Self.contains(scalar, parts, ignoresCase) {
@@ -47,7 +47,7 @@ final class CharacterClass: Sendable {
 
   func contains(_ scalar: UInt32) -> Bool {
     scalar < 128
-      ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, parts, ignoresCase) != isNegated
+      ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, items, ignoresCase) != isNegated
   }
 
   private static func contains(_ scalar: UInt32, _ parts: [BracketItem], _ ignoresCase: Bool)

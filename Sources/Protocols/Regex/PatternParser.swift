@@ -17,7 +17,7 @@ struct PatternParser {
   }
 
   /// An expression and the largest product of its nested repeat counts.
-  private struct CountedExpression {
+  private struct ExpressionWithRepeatCount {
     var expression: RegexExpression
     var count = 1
   }
@@ -63,21 +63,21 @@ struct PatternParser {
 
   // MARK: - Structure
 
-  private mutating func parseAlternation() throws(PatternError) -> CountedExpression {
+  private mutating func parseAlternation() throws(PatternError) -> ExpressionWithRepeatCount {
     var options = [try parseConcatenation()]
     while consume("|") { options.append(try parseConcatenation()) }
     return options.count == 1 ? options[0] : Self.join(options, RegexExpression.choice)
   }
 
   private static func join(
-    _ parts: [CountedExpression], _ make: ([RegexExpression]) -> RegexExpression
-  ) -> CountedExpression {
-    CountedExpression(
+    _ parts: [ExpressionWithRepeatCount], _ make: ([RegexExpression]) -> RegexExpression
+  ) -> ExpressionWithRepeatCount {
+    ExpressionWithRepeatCount(
       expression: make(parts.map(\.expression)), count: parts.map(\.count).max() ?? 1)
   }
 
-  private mutating func parseConcatenation() throws(PatternError) -> CountedExpression {
-    var parts: [CountedExpression] = []
+  private mutating func parseConcatenation() throws(PatternError) -> ExpressionWithRepeatCount {
+    var parts: [ExpressionWithRepeatCount] = []
     var lastOperator: Int?
     while let scalar = next, scalar != "|", scalar != ")" {
       let start = position
@@ -92,7 +92,7 @@ struct PatternParser {
       let count = body.count * max(1, most ?? least)
       guard count <= Self.countMax else { throw makeError(.repeatCount, from: start) }
       parts.append(
-        CountedExpression(
+        ExpressionWithRepeatCount(
           expression: .repetition(body.expression, minCount: least, maxCount: most, isLazy: isLazy),
           count: count))
       try checkDepth(of: parts[parts.count - 1].expression)
@@ -138,12 +138,12 @@ struct PatternParser {
 
   /// Parses the next item to which a repetition operator can apply. Returns no expression for a
   /// flag group such as `(?i)`, and one per character for `\Q...\E`.
-  private mutating func parseAtoms() throws(PatternError) -> [CountedExpression] {
+  private mutating func parseAtoms() throws(PatternError) -> [ExpressionWithRepeatCount] {
     if next == "(" { return try parseGroup().map { [$0] } ?? [] }
     if consume("\\Q") {
-      var quoted: [CountedExpression] = []
+      var quoted: [ExpressionWithRepeatCount] = []
       while !consume("\\E"), let scalar = consume() {
-        quoted.append(CountedExpression(expression: makeLiteral(scalar.value)))
+        quoted.append(ExpressionWithRepeatCount(expression: makeLiteral(scalar.value)))
       }
       return quoted
     }
@@ -153,12 +153,12 @@ struct PatternParser {
       ("\\A", .textStart), ("\\z", .textEnd), ("\\b", .wordBoundary), ("\\B", .noWordBoundary),
     ]
     for (text, assertion) in assertions where consume(text) {
-      return [CountedExpression(expression: .assertion(assertion))]
+      return [ExpressionWithRepeatCount(expression: .assertion(assertion))]
     }
-    return [CountedExpression(expression: try parseCharacter())]
+    return [ExpressionWithRepeatCount(expression: try parseCharacter())]
   }
 
-  private mutating func parseGroup() throws(PatternError) -> CountedExpression? {
+  private mutating func parseGroup() throws(PatternError) -> ExpressionWithRepeatCount? {
     let (start, outer) = (position, flags)
     position += 1
     let group = groupNames.count

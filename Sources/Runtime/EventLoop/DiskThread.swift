@@ -16,7 +16,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
 
   private struct Submission: Sendable {
     let operations: [DiskOperation]
-    let token: DiskRequestID
+    let requestID: DiskRequestID
   }
 
   private struct Queue: Sendable {
@@ -44,7 +44,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func submit(_ operations: [DiskOperation], token: DiskRequestID) {
-    let submission = Submission(operations: operations, token: token)
+    let submission = Submission(operations: operations, requestID: token)
     let mustWake = queue.withLock { queue in
       precondition(!queue.isClosed, "submitted to a closed disk")
       queue.waiting.append(submission)
@@ -63,7 +63,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
       }
       for submission in submissions {
         let error = performReturningError(of: submission.operations)
-        let token = submission.token
+        let token = submission.requestID
         loop.submit { [self] in completion.value(token, error) }
       }
       if isClosed { return }

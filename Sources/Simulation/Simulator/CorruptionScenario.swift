@@ -27,7 +27,7 @@ final class CorruptionScenario {
     }
   }
 
-  private func damage(_ file: StoredFile) {
+  private func damage(_ file: VerifiableFile) {
     world.counters.corruptions += 1
     let isLog = file.path.directory == "wal"
     // Make `log-end` durable first. Otherwise, after a power loss, a damaged log batch could not be
@@ -49,7 +49,7 @@ final class CorruptionScenario {
     }
   }
 
-  private func isIntact(_ file: StoredFile) -> Bool {
+  private func isIntact(_ file: VerifiableFile) -> Bool {
     let disk = victim.disk
     return
       (try? file.isIntact(size: disk.size(file.path)) {

@@ -56,7 +56,7 @@ final class DisasterRecoveryScenario {
     world.isHistoryChecked = true
     for host in world.hosts {
       world.crashMember(host.number)
-      (host.appliedMark, host.preRestartState) = (nil, PreRestartState())
+      (host.appliedMark, host.preRestartState) = (nil, PreRestartRevisions())
     }
     var restoredRevision = last
     recordingErrorsAsViolations {

@@ -5,7 +5,7 @@ import StoreServerCore
 
 /// The revision that a member had when its last process exited. A client that calls immediately
 /// after a restart must not see an older one.
-struct PreRestartState {
+struct PreRestartRevisions {
   /// The newest revision that the member may have returned to a client.
   private(set) var revision: Int64 = 0
   /// The newest revision whose log entries were durable on the member's own disk. After a power

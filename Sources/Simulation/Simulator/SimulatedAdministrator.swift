@@ -131,7 +131,7 @@ final class SimulatedAdministrator {
     guard isRecordedByPeers, host.member != nil else { return }
     world.crashMember(host.number)
     (host.disk, host.appliedMark, host.preRestartState, host.isRolledBack) = (
-      diskCopy, nil, PreRestartState(), true
+      diskCopy, nil, PreRestartRevisions(), true
     )
     step = .rebuild
   }
@@ -154,7 +154,7 @@ final class SimulatedAdministrator {
     host.id = NodeID(entry.id)
     host.disk = SimulatedDisk(random: world.random.fork())
     host.appliedMark = nil
-    host.preRestartState = PreRestartState(joiningAt: Int64(world.revisionTimes.count) - 1)
+    host.preRestartState = PreRestartRevisions(joiningAt: Int64(world.revisionTimes.count) - 1)
     (host.isBeingRemoved, host.isRolledBack, host.isVacant) = (false, false, false)
     host.configuration.id = host.id
     host.configuration.initialMembers = [

@@ -55,7 +55,7 @@ final class SimulatedClient {
   private var core: ClientCore
   private var random: PRNG
   /// Nil after the process has exited. Its requests still arrive, but the responses are dropped.
-  private var onReport: ((ClientCore.CallerNotification) -> Void)?
+  private var onNotification: ((ClientCore.CallerNotification) -> Void)?
   private var connections: [Int: Int] = [:]
   private var dialing: Set<Int> = []
   private var openStreams: [OpenStream] = []
@@ -74,7 +74,7 @@ final class SimulatedClient {
     self.world = world
     self.options = options
     self.random = random
-    self.onReport = onReport
+    self.onNotification = onReport
     var configuration = ClientCore.Configuration(
       endpointCount: options.hosts.count, initialEndpoint: options.first,
       requestTimeout: options.requestTimeout)
@@ -91,11 +91,11 @@ final class SimulatedClient {
   func handle(_ event: ClientCore.Event) {
     events.append(event)
     guard events.count == 1 else { return }
-    while let next = events.first, onReport != nil {
+    while let next = events.first, onNotification != nil {
       var effects: [ClientCore.Effect] = []
       let moment = ClockReading(instant: world.queue.now, wall: WallTime(milliseconds: 0))
       core.step([next], at: moment, into: &effects)
-      for effect in effects where onReport != nil { perform(effect) }
+      for effect in effects where onNotification != nil { perform(effect) }
       events.removeFirst()
     }
     events = []
@@ -103,7 +103,7 @@ final class SimulatedClient {
 
   /// Simulates process exit, which closes the connections.
   func stop() {
-    onReport = nil
+    onNotification = nil
     inbox = nil
     for entry in openStreams { close(entry) }
     openStreams = []
@@ -149,7 +149,7 @@ final class SimulatedClient {
       sendPendingMessages(position)
     case .cancel(let id):
       if let entry = removeStream(id) { close(entry) }
-    case .report(let report): onReport?(report)
+    case .report(let report): onNotification?(report)
     case .wake(let due): world.queue.schedule(.client(number, .tick), at: due)
     }
   }
@@ -205,7 +205,7 @@ final class SimulatedClient {
   }
 
   func handleInput(_ input: Input) {
-    guard onReport != nil else { return }
+    guard onNotification != nil else { return }
     guard inbox == nil else {
       inbox?.append(input)
       return

@@ -115,7 +115,7 @@ final class SimulatedDisk: Disk {
 
   struct Submission {
     var operations: [DiskOperation]
-    let token: DiskRequestID
+    let requestID: DiskRequestID
   }
 
   private var directories: [String: Directory] = ["": Directory()]
@@ -206,7 +206,7 @@ final class SimulatedDisk: Disk {
   // MARK: - Submissions
 
   func submit(_ operations: [DiskOperation], token: DiskRequestID) {
-    queue.append(Submission(operations: operations, token: token))
+    queue.append(Submission(operations: operations, requestID: token))
   }
 
   /// Runs the next queued operation. Returns the token and error if that ends its submission.
@@ -217,10 +217,10 @@ final class SimulatedDisk: Disk {
       do throws(DiskError) {
         try run(operation)
       } catch {
-        return (submission.token, error)
+        return (submission.requestID, error)
       }
     }
-    guard !submission.operations.isEmpty else { return (submission.token, nil) }
+    guard !submission.operations.isEmpty else { return (submission.requestID, nil) }
     queue.prepend(submission)
     return nil
   }

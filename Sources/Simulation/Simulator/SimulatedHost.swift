@@ -20,7 +20,7 @@ final class SimulatedHost {
   /// The member's record of its last applied entry. It survives a process exit, but not a power
   /// loss.
   var appliedMark: AppliedEntryMark?
-  var preRestartState = PreRestartState()
+  var preRestartState = PreRestartRevisions()
   /// While the process is paused, its events are queued and its clocks keep running.
   var isPaused = false
   var inbox: [MemberEvent] = []
@@ -250,7 +250,7 @@ extension SimulationWorld {
     }
   }
 
-  private func handleReport(_ report: MemberReport, from host: SimulatedHost) {
+  private func handleReport(_ report: MemberNotification, from host: SimulatedHost) {
     switch report {
     case .roleChanged(let change):
       leaders.recordRoleChange(change, at: host.id)

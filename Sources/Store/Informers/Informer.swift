@@ -49,13 +49,13 @@ public struct Informer: Sendable {
   private enum Phase: Sendable {
     /// Before the first list, and between a list's last page and `startWatch`.
     case idle
-    case listing(Listing)
+    case listing(ListInProgress)
     case backingOff(until: Instant)
     case watching(StoreWatchID)
   }
 
   /// A paginated list, read at the revision of its first page.
-  private struct Listing: Sendable {
+  private struct ListInProgress: Sendable {
     /// The revision, or 0 before the first page.
     var revision: Int64 = 0
     var found: [KeyValue] = []
@@ -143,12 +143,12 @@ public struct Informer: Sendable {
   // MARK: - Listing
 
   public mutating func startListing() -> Action {
-    phase = .listing(Listing())
+    phase = .listing(ListInProgress())
     (isProgressRequested, nextProgressRequestAt) = (false, nil)
-    return .list(nextPageRequest(Listing()))
+    return .list(nextPageRequest(ListInProgress()))
   }
 
-  private func nextPageRequest(_ listing: Listing) -> RangeRequest {
+  private func nextPageRequest(_ listing: ListInProgress) -> RangeRequest {
     var request = isSingleKey ? RangeRequest(key: prefix) : RangeRequest(prefix: prefix)
     if let last = listing.found.last { request.key = Bytes(last.key.array + [0]) }
     request.limit = Self.pageKeysMax
@@ -174,7 +174,9 @@ public struct Informer: Sendable {
     }
   }
 
-  private mutating func handle(_ page: RangeResponse, of listing: consuming Listing) -> Action {
+  private mutating func handle(_ page: RangeResponse, of listing: consuming ListInProgress)
+    -> Action
+  {
     if listing.revision == 0 { listing.revision = page.header?.revision ?? 0 }
     if accumulatesPages { listing.found += page.kvs } else { listing.found = page.kvs }
     if page.more && !page.kvs.isEmpty {

@@ -53,16 +53,16 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     static func == (left: Timer, right: Timer) -> Bool { left.number == right.number }
   }
 
-  private struct PendingRequirement: Comparable {
+  private struct KeyAwaitingRevision: Comparable {
     let revision: Int64
     let number: UInt64
     let key: Key
 
-    static func < (left: PendingRequirement, right: PendingRequirement) -> Bool {
+    static func < (left: KeyAwaitingRevision, right: KeyAwaitingRevision) -> Bool {
       (left.revision, left.number) < (right.revision, right.number)
     }
 
-    static func == (left: PendingRequirement, right: PendingRequirement) -> Bool {
+    static func == (left: KeyAwaitingRevision, right: KeyAwaitingRevision) -> Bool {
       left.number == right.number
     }
   }
@@ -75,7 +75,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// The times until which finished keys must not be dequeued again.
   private var pauses = Heap<Timer>()
   /// For each informer, the revisions that keys are waiting for it to reach.
-  private var waiting: [Heap<PendingRequirement>]
+  private var waiting: [Heap<KeyAwaitingRevision>]
   private var nextNumber: UInt64 = 0
   /// The total number of times that a key was queued, and the total number of failed plans.
   public private(set) var addCount: UInt64 = 0
@@ -164,7 +164,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries[key] = entry
     for requirement in requirements {
       waiting[requirement.informer].insert(
-        PendingRequirement(revision: requirement.revision, number: nextSequenceNumber(), key: key))
+        KeyAwaitingRevision(revision: requirement.revision, number: nextSequenceNumber(), key: key))
     }
     if unmet == 0 { markSynced(key) }
   }

@@ -28,7 +28,7 @@ extension PrefixReconciler {
     let isRetry: Bool
     /// The value and revision of the status key. The revision is 0 if that key does not exist.
     let record: ReconcileRecord
-    var markerRevision: Int64
+    var statusKeyRevision: Int64
     var phase = Phase.marking
     /// The result that is being stored together with a copy of the desired value.
     var recordedResult: (output: Bytes, runAgainAt: Instant?)?
@@ -85,7 +85,7 @@ extension PrefixReconciler {
     let job = KeyJob(
       desired: desired, batchKeys: batch.keyCount, isRetry: isRetry,
       record: ReconcileRecord(marker?.value ?? Bytes()),
-      markerRevision: marker?.modRevision ?? 0)
+      statusKeyRevision: marker?.modRevision ?? 0)
     jobs[key] = job
     guard singlePass.remaining?.contains(key) != false else {
       return finishJob(key, .done(requeueAfter: nil))
@@ -94,7 +94,7 @@ extension PrefixReconciler {
     if marker == nil, hasActual, !configuration.adoptsKeys { return skipForeignKey(key, job) }
     foreignKeys.remove(key)
     if desired == nil, marker == nil, !hasActual { return finishJob(key, .done(requeueAfter: nil)) }
-    guard let desired, marker != nil, !uncertainMarkers.contains(key) else {
+    guard let desired, marker != nil, !uncertainStatusKeys.contains(key) else {
       return writeStatusKey(key, job, marker)
     }
     guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
@@ -139,7 +139,7 @@ extension PrefixReconciler {
       .start(
         Run(
           key: key, value: job.desired?.value,
-          revision: job.desired?.modRevision ?? job.markerRevision, fencingToken: created,
+          revision: job.desired?.modRevision ?? job.statusKeyRevision, fencingToken: created,
           previousValue: job.record.value, previousOutput: cachedEntry(key, in: .actual)?.value)))
   }
 

@@ -32,7 +32,7 @@ extension PrefixReconciler {
     if actual?.value != output {
       ownWrites[key] = output
       operations.append(putRequest(output, at: key, in: .actual))
-    } else if record == job.record, actual?.modRevision ?? 0 <= job.markerRevision {
+    } else if record == job.record, actual?.modRevision ?? 0 <= job.statusKeyRevision {
       return finishJob(key, outcome)
     }
     jobs[key]?.phase = .writing(outcome)
@@ -54,7 +54,7 @@ extension PrefixReconciler {
   /// Deletes the output and status keys. If the input key was recreated, it is already queued.
   mutating func deleteActualAndStatusKeys(_ key: Bytes, _ job: KeyJob) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
-    uncertainMarkers.insert(key)
+    uncertainStatusKeys.insert(key)
     sendTransaction(
       key, job, if: [],
       [WatchedPrefix.markers, .actual].map {
@@ -74,7 +74,7 @@ extension PrefixReconciler {
     }
     let request = TxnRequest(
       compare: election.leadershipCompares(lease: id, created: created) + compares
-        + [unchangedComparison(key, in: .markers, since: job.markerRevision)],
+        + [unchangedComparison(key, in: .markers, since: job.statusKeyRevision)],
       success: operations.map { RequestOp(request: $0) }, failure: [election.readCandidates])
     send(.txn(request), for: .write(key: key))
   }
@@ -108,8 +108,8 @@ extension PrefixReconciler {
 
   private mutating func handleCommittedWrite(_ key: Bytes, _ job: KeyJob, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
-    uncertainMarkers.remove(key)
-    jobs[key]?.markerRevision = revision
+    uncertainStatusKeys.remove(key)
+    jobs[key]?.statusKeyRevision = revision
     jobs[key]?.requiredRevisions.append(
       .init(informer: WatchedPrefix.markers.rawValue, revision: revision))
     guard case .writing(let outcome) = job.phase else { return startRun(key) }

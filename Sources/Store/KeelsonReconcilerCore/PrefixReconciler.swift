@@ -158,7 +158,7 @@ public struct PrefixReconciler: Core {
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
   /// The keys whose status key may still be deleted by a transaction with an unknown outcome.
-  var uncertainMarkers: Set<Bytes> = []
+  var uncertainStatusKeys: Set<Bytes> = []
   /// The keys whose last run under the current leadership succeeded, each with the time, if any, at
   /// which it must run again even if it is unchanged.
   var convergedKeys: [Bytes: Instant?] = [:]

@@ -21,11 +21,11 @@ public struct StoreBackup: Sendable {
 
   public func next() async throws(StoreError) -> Bytes? {
     if let subscription = state.subscription.withLock({ $0 }) {
-      return try await subscription.inbox.next()
+      return try await subscription.queue.next()
     }
     let subscription = try await open()
     state.subscription.withLock { $0 = subscription }
-    return try await subscription.inbox.next()
+    return try await subscription.queue.next()
   }
 }
 

@@ -38,16 +38,16 @@ public struct LeaseKeepAlive: AsyncSequence, Sendable {
 
 /// Owns a `ResultQueue`, and cancels its producer when the last reader is released.
 final class Subscription<Element: Sendable>: Sendable {
-  let inbox: ResultQueue<Element>
+  let queue: ResultQueue<Element>
 
-  init(_ inbox: ResultQueue<Element>) { self.inbox = inbox }
+  init(_ inbox: ResultQueue<Element>) { self.queue = inbox }
 
-  deinit { inbox.cancel() }
+  deinit { queue.cancel() }
 
   /// Returns the next element, or nil if the task is cancelled.
   func next() async throws(StoreError) -> Element? {
     do {
-      return try await inbox.next()
+      return try await queue.next()
     } catch .cancelled {
       return nil
     }

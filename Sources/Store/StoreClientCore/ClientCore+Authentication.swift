@@ -19,7 +19,7 @@ struct ClientAuthState: Sendable {
 }
 
 /// The token that a call or watch last used, and how many of its tokens were rejected in a row.
-struct AuthTokenUsage: Sendable {
+struct AuthTokenRetryState: Sendable {
   var generation = 0
   var rejections = 0
 }
@@ -47,7 +47,7 @@ extension ClientCore {
 
   /// Decides whether a request that failed with `status` is sent again with a new token. The
   /// member has not applied such a request, so writes are safe to repeat too.
-  mutating func shouldRetryWithNewToken(after status: EtcdStatus, _ use: inout AuthTokenUsage)
+  mutating func shouldRetryWithNewToken(after status: EtcdStatus, _ use: inout AuthTokenRetryState)
     -> Bool
   {
     guard configuration.login != nil, use.rejections < Self.rejectionsMax,

@@ -18,7 +18,7 @@ struct OpenCall: Sendable {
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
-  var token = AuthTokenUsage()
+  var token = AuthTokenRetryState()
 }
 
 extension ClientCore {

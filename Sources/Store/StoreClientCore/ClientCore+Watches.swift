@@ -15,7 +15,7 @@ struct OpenWatch: Sendable {
   /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
   var hasStream = false
   var needsProgress = false
-  var token = AuthTokenUsage()
+  var token = AuthTokenRetryState()
 }
 
 extension ClientCore {

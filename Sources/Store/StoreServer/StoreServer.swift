@@ -43,7 +43,7 @@ final class StoreServer: PeerTransportDelegate {
   struct Dependencies {
     let disk: DiskThread
     let mark: AppliedMarkFile
-    let scrubber: BackgroundFileVerifier
+    let fileVerifier: BackgroundFileVerifier
     let log: AsyncLogWriter
     let logger: Logger
     /// Nil if the log is in the data directory.
@@ -267,7 +267,7 @@ final class StoreServer: PeerTransportDelegate {
     dependencies.disk.submit(operations, token: token)
   }
 
-  private func log(_ report: MemberReport) {
+  private func log(_ report: MemberNotification) {
     switch report {
     case .roleChanged(let change):
       logger.info(
@@ -371,7 +371,8 @@ final class StoreServer: PeerTransportDelegate {
   // MARK: - Damage
 
   private func verifyStoredFiles() {
-    dependencies.scrubber.verifyNextFiles(host.core, clusterIdentity, on: loop) { [self] finding in
+    dependencies.fileVerifier.verifyNextFiles(host.core, clusterIdentity, on: loop) {
+      [self] finding in
       if case .stopped = phase { return }
       switch finding {
       case .damaged(let file): host.enqueue(.verificationFailed(file))
@@ -447,7 +448,7 @@ final class StoreServer: PeerTransportDelegate {
       clients?.isDrained != false || loop.now - since >= configuration.requestTimeout
     guard isLeadershipTransferred, isDrained, case .shuttingDown = phase else { return }
     // Damaged files can be rewritten only while their content is still in memory.
-    if !hasFoundDamageAtExit, let file = dependencies.scrubber.findDamagedFile(host.core) {
+    if !hasFoundDamageAtExit, let file = dependencies.fileVerifier.findDamagedFile(host.core) {
       hasFoundDamageAtExit = true
       return host.enqueue(.verificationFailed(file))
     }

@@ -28,7 +28,7 @@ struct BackupsInProgress {
   }
 
   /// Sends one chunk of the next backup, in round-robin order.
-  mutating func sendNextChunk(storageVersion: String, into output: inout MemberOutput) {
+  mutating func sendNextChunk(storageVersion: String, into output: inout MemberStepOutput) {
     guard let index = backups.firstIndex(where: { $0.congestedSince == nil }) else { return }
     var backup = backups.remove(at: index)
     var remaining = backup.writer.nextChunk(bytesMax: Self.sliceBytes)
@@ -54,7 +54,7 @@ struct BackupsInProgress {
 
   mutating func cancelBackup(_ origin: RequestOrigin) { backups.removeAll { $0.origin == origin } }
 
-  mutating func endTimedOutBackups(at now: Instant, into output: inout MemberOutput) {
+  mutating func endTimedOutBackups(at now: Instant, into output: inout MemberStepOutput) {
     func isExpired(_ backup: Backup) -> Bool {
       backup.congestedSince.map { now - $0 >= Self.readTimeout } ?? false
     }

@@ -14,7 +14,7 @@ struct HashRequestsInProgress {
   }
 
   mutating func continueHashing(
-    bytesMax: Int, header: ResponseHeader, into output: inout MemberOutput
+    bytesMax: Int, header: ResponseHeader, into output: inout MemberStepOutput
   ) {
     guard var hash = hashes.popFirst() else { return }
     hash.reading.hashNextSegments(bytesMax: bytesMax)

@@ -11,7 +11,7 @@ struct KeepAliveStreams {
 
   /// Sends the response to a renewal. `bytes` is its range in the reply buffer.
   mutating func respond(
-    to origin: RequestOrigin, bytes: Range<Int>, into output: inout MemberOutput
+    to origin: RequestOrigin, bytes: Range<Int>, into output: inout MemberStepOutput
   ) {
     guard var stream = streams[origin] else { return }
     output.reply.items.append(.message(origin, bytes: bytes))
@@ -21,13 +21,14 @@ struct KeepAliveStreams {
   }
 
   /// Ends the stream once all its renewals have responses.
-  mutating func halfClose(_ origin: RequestOrigin, into output: inout MemberOutput) {
+  mutating func halfClose(_ origin: RequestOrigin, into output: inout MemberStepOutput) {
     guard streams[origin]?.pending ?? 0 > 0 else { return end(origin, .ok, into: &output) }
     streams[origin]?.isHalfClosed = true
   }
 
-  mutating func end(_ origin: RequestOrigin, _ status: EtcdStatus, into output: inout MemberOutput)
-  {
+  mutating func end(
+    _ origin: RequestOrigin, _ status: EtcdStatus, into output: inout MemberStepOutput
+  ) {
     removeStream(origin)
     output.endCall(origin, status)
   }

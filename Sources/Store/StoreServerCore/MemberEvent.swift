@@ -47,13 +47,13 @@ public enum MemberEffect: Sendable {
   /// Deliver `.resume` at this time, or soon after.
   case wake(at: Instant)
   /// An event for the log and the metrics only.
-  case report(MemberReport)
+  case report(MemberNotification)
   /// Stop the process, because continuing would be unsafe. No further effect follows.
   case stop(StopReason)
 }
 
 /// An event of a `StoreMember` that the server logs or counts in a metric.
-public enum MemberReport: Equatable, Sendable {
+public enum MemberNotification: Equatable, Sendable {
   case roleChanged(RoleChange)
   /// This member is the leader, and has proposed an automatic compaction.
   case autoCompactionStarted(revision: Int64)

@@ -14,7 +14,7 @@ struct MessagesAwaitingPersist {
   mutating func recordPersistRequested(_ sequence: PersistSequence) { lastRequested = sequence }
 
   /// Sends the frame once all persist requests so far are durable.
-  mutating func send(_ frame: [Bytes], to peer: NodeID, into output: inout MemberOutput) {
+  mutating func send(_ frame: [Bytes], to peer: NodeID, into output: inout MemberStepOutput) {
     if lastRequested <= lastCompleted {
       output.emit(.send(frame, to: peer))
     } else if messages.count < Self.countMax {
@@ -22,8 +22,9 @@ struct MessagesAwaitingPersist {
     }
   }
 
-  mutating func handlePersistCompleted(_ sequence: PersistSequence, into output: inout MemberOutput)
-  {
+  mutating func handlePersistCompleted(
+    _ sequence: PersistSequence, into output: inout MemberStepOutput
+  ) {
     lastCompleted = sequence
     while let message = messages.first, message.sequence <= sequence {
       _ = messages.popFirst()

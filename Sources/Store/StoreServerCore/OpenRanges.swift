@@ -29,7 +29,7 @@ struct RangeReadsInProgress {
   /// The maximum number of keys that a range may read to be queued as a short range.
   private static let shortKeysMax = 2048
   /// The number of keys read from one range at a time (a slice), and in one `StoreMember.step`.
-  private static let keysPerSlice = 256
+  private static let keysPerBatch = 256
   private static let keysPerMemberStep = 8192
   /// The slices that are read when a range starts, enough for a list page of 500 keys.
   private static let initialSlices = 4
@@ -55,7 +55,7 @@ struct RangeReadsInProgress {
   /// Starts a range, or queues it if its size class is at the limit of open ranges.
   mutating func add(
     _ query: Query, reading keySpace: inout KeySpace, header: ResponseHeader,
-    into output: inout MemberOutput
+    into output: inout MemberStepOutput
   ) {
     let queue = keySpace.estimatedKeysToScan(for: query.request) <= Self.shortKeysMax ? 0 : 1
     if queues[queue].open.count < Self.openMax, queues[queue].waiting.isEmpty {
@@ -67,7 +67,7 @@ struct RangeReadsInProgress {
 
   private mutating func start(
     _ query: Query, in queue: Int, _ keySpace: inout KeySpace, _ header: ResponseHeader,
-    _ output: inout MemberOutput
+    _ output: inout MemberStepOutput
   ) {
     var reading: IncrementalRangeRead
     do throws(KVError) {
@@ -77,7 +77,7 @@ struct RangeReadsInProgress {
       return output.endCall(query.read.origin, error.status)
     }
     for _ in 0..<Self.initialSlices where !reading.isFinished {
-      keySpace.continueRangeRead(&reading, keysMax: Self.keysPerSlice)
+      keySpace.continueRangeRead(&reading, keysMax: Self.keysPerBatch)
     }
     keysRead += reading.scannedKeyCount
     guard !reading.isFinished else { return send(reading.response, for: query.read, &output) }
@@ -87,7 +87,7 @@ struct RangeReadsInProgress {
   /// Continues reading the open ranges and sending large responses. The size classes that have work
   /// share the budget of keys and bytes equally.
   mutating func continueRanges(
-    reading keySpace: inout KeySpace, header: ResponseHeader, into output: inout MemberOutput
+    reading keySpace: inout KeySpace, header: ResponseHeader, into output: inout MemberStepOutput
   ) {
     let busy = queues.indices.filter { queues[$0].count > 0 }
     for queue in busy {
@@ -99,8 +99,8 @@ struct RangeReadsInProgress {
           continue
         }
         guard var open = queues[queue].open.popFirst() else { break }
-        keySpace.continueRangeRead(&open.reading, keysMax: Self.keysPerSlice)
-        keysRead += Self.keysPerSlice
+        keySpace.continueRangeRead(&open.reading, keysMax: Self.keysPerBatch)
+        keysRead += Self.keysPerBatch
         if open.reading.isFinished {
           send(open.reading.response, for: open.query.read, &output)
         } else {
@@ -115,7 +115,7 @@ struct RangeReadsInProgress {
   // MARK: - Sending
 
   private mutating func send(
-    _ result: IncrementalRangeResponse, for read: WaitingRead, _ output: inout MemberOutput
+    _ result: IncrementalRangeResponse, for read: WaitingRead, _ output: inout MemberStepOutput
   ) {
     var result = result
     let origin = read.origin
@@ -136,7 +136,7 @@ struct RangeReadsInProgress {
 
   /// Sends one part of each of the next large responses. Each part has its own small buffer, which
   /// the allocator can reuse, whereas a large one would need new pages every time.
-  private mutating func sendLargeResponseParts(_ output: inout MemberOutput) {
+  private mutating func sendLargeResponseParts(_ output: inout MemberStepOutput) {
     for _ in 0..<min(Self.partsPerStep, sending.count) {
       guard var next = sending.popFirst() else { return }
       var part = ReplyBatch()

@@ -25,7 +25,7 @@ struct PendingWrites {
   }
 
   struct Write {
-    let client: Requester
+    let requester: Requester
     let deadline: Instant
     /// The command and the term in which it was proposed or forwarded. Nil while it is queued, or
     /// if a snapshot may contain its outcome.
@@ -50,7 +50,7 @@ struct PendingWrites {
 
   mutating func add(_ client: Requester, deadline: Instant) -> UInt64 {
     let number = nextNumber
-    slots.append(Write(client: client, deadline: deadline))
+    slots.append(Write(requester: client, deadline: deadline))
     count += 1
     return number
   }

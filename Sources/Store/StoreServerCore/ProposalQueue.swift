@@ -42,7 +42,7 @@ struct ProposalQueue {
   }
 
   /// Rejects the forwarded writes that member `id` did not propose while it was the leader.
-  mutating func rejectForwarded(to id: NodeID, into output: inout MemberOutput) {
+  mutating func rejectForwarded(to id: NodeID, into output: inout MemberStepOutput) {
     let forwarded = commands.filter { $0.origin != id }
     guard !forwarded.isEmpty else { return }
     removeAll { $0.origin != id }
@@ -60,7 +60,7 @@ struct ProposalQueue {
 
   /// Schedules a wake-up, because a slow disk would otherwise delay a single write until the next
   /// tick.
-  mutating func scheduleWakeUpForQueuedWrites(now: Instant, into output: inout MemberOutput) {
+  mutating func scheduleWakeUpForQueuedWrites(now: Instant, into output: inout MemberStepOutput) {
     guard let since else { return }
     if let wakeTime, wakeTime > now { return }
     let due = since + Self.batchingDelayMax

@@ -75,7 +75,7 @@ struct SnapshotReceiver {
   // MARK: - Fetching
 
   mutating func start(
-    _ offered: SnapshotMetadata, from peer: NodeID, into output: inout MemberOutput
+    _ offered: SnapshotMetadata, from peer: NodeID, into output: inout MemberStepOutput
   ) {
     guard !isInstalling else { return }
     transfer = Download(offered: offered, source: peer)
@@ -83,18 +83,18 @@ struct SnapshotReceiver {
   }
 
   /// Fetches the manifest again, because the source has a newer snapshot.
-  mutating func restart(from peer: NodeID, into output: inout MemberOutput) {
+  mutating func restart(from peer: NodeID, into output: inout MemberStepOutput) {
     if let transfer, transfer.source == peer { start(transfer.offered, from: peer, into: &output) }
   }
 
-  mutating func handlePeerConnected(_ peer: NodeID, into output: inout MemberOutput) {
+  mutating func handlePeerConnected(_ peer: NodeID, into output: inout MemberStepOutput) {
     if transfer?.source == peer { fetchNextSnapshotChunks(&output) }
   }
 
   mutating func cancel() { transfer = nil }
 
   /// Repeats the request if chunks were lost. Returns true if the transfer has timed out.
-  mutating func tick(into output: inout MemberOutput) -> Bool {
+  mutating func tick(into output: inout MemberStepOutput) -> Bool {
     transfer?.idleTicks += 1
     guard transfer?.hasAllFiles == false, let idle = transfer?.idleTicks else { return false }
     if idle >= 10 * configuration.electionTicks { return true }
@@ -103,7 +103,7 @@ struct SnapshotReceiver {
     return false
   }
 
-  private mutating func fetchNextSnapshotChunks(_ output: inout MemberOutput) {
+  private mutating func fetchNextSnapshotChunks(_ output: inout MemberStepOutput) {
     guard !isInstalling, writing.count < Self.writingMax, var next = transfer else { return }
     (next.expectedChunks, next.idleTicks) = (configuration.limits.snapshotChunksInFlight, 0)
     transfer = next
@@ -115,7 +115,9 @@ struct SnapshotReceiver {
   }
 
   /// Returns the current file's content if this chunk completes it. Pass that to `addReceivedFile`.
-  mutating func receive(_ chunk: SnapshotChunk, from peer: NodeID, into output: inout MemberOutput)
+  mutating func receive(
+    _ chunk: SnapshotChunk, from peer: NodeID, into output: inout MemberStepOutput
+  )
     -> Bytes?
   {
     // Take the transfer, so that its buffer is not copied for each chunk.
@@ -135,7 +137,7 @@ struct SnapshotReceiver {
   /// decoded, which means that it is from another release, since its checksum was verified.
   mutating func addReceivedFile(
     _ file: Bytes, reusing keySpace: borrowing KeySpace, checkpoint: inout Checkpointer,
-    into output: inout MemberOutput
+    into output: inout MemberStepOutput
   ) -> Bool {
     if manifest == nil {
       guard let (manifest, segments) = Self.decodeManifest(file) else { return false }
@@ -166,7 +168,7 @@ struct SnapshotReceiver {
     return try? (manifest, KeySpaceRestorer.segments(of: manifest.state))
   }
 
-  mutating func handleSegmentWritten(into output: inout MemberOutput) {
+  mutating func handleSegmentWritten(into output: inout MemberStepOutput) {
     let wasPaused = writing.count == Self.writingMax
     // Encrypted files cannot be memory-mapped.
     if let id = writing.popFirst(), configuration.encryption.current == nil {

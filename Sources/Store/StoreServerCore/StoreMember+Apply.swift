@@ -99,21 +99,21 @@ extension StoreMember {
       catchUp.recordLeaderIndex(applied.index)
       switch item.result {
       case .response(let bytes):
-        switch write.client {
+        switch write.requester {
         case .unary(let origin): output.reply.items.append(.response(origin, bytes: bytes))
         case .keepAlive(let origin): keepAlives.respond(to: origin, bytes: bytes, into: &output)
         case .memberChange(let origin, let change):
           addPendingChange(for: .change(change), respondingTo: origin)
-        case .overQuota: endCall(write.client, .noSpace)
+        case .overQuota: endCall(write.requester, .noSpace)
         case .lock(let origin): handleLockWriteApplied(copyOfReply(bytes), for: origin)
         case .authenticate(let origin, let request):
           enqueueRead(.authenticate(request), origin, nil, isSerializable: true)
         case .system: break
         }
       case .rejected(let error):
-        endCall(write.client, error.status)
+        endCall(write.requester, error.status)
         // A rejected system write is not a failure: another request has already made the change.
-        if case .system = write.client { continue }
+        if case .system = write.requester { continue }
         counters.proposalsFailed += 1
       }
     }

@@ -116,7 +116,7 @@ extension StoreMember {
     while let write = pendingWrites.removeExpired(at: now.instant) {
       isAnyExpired = true
       counters.proposalsFailed += 1
-      endCall(write.client, .timedOut)
+      endCall(write.requester, .timedOut)
     }
     if isAnyExpired {
       let id = configuration.id

@@ -35,7 +35,7 @@ public struct StoreMember: ~Copyable, Core {
   /// Whether the current call of `step` has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
-  var output = MemberOutput()
+  var output = MemberStepOutput()
   var counters = MemberCounters()
   /// Generates IDs, such as those of leases for which the client specified none.
   var random: PRNG
@@ -43,7 +43,7 @@ public struct StoreMember: ~Copyable, Core {
   // The state of pending writes.
   var pendingWrites: PendingWrites
   var proposalQueue = ProposalQueue()
-  var heldWrites: [WriteAwaitingFormatCheck] = []
+  var writesAwaitingFormatCheck: [WriteAwaitingFormatCheck] = []
   var forwards: ForwardedWriteTracker
   var systemProposals = SystemProposals()
   var autoCompaction: AutoCompactor
@@ -72,7 +72,7 @@ public struct StoreMember: ~Copyable, Core {
   var checkpoint: Checkpointer
   var snapshots: SnapshotReceiver
   private var raftFrames = RaftFrameEncoder()
-  private var heldMessages = MessagesAwaitingPersist()
+  private var messagesAwaitingPersist = MessagesAwaitingPersist()
   /// The entry of the last `AppliedEntryMark` that was emitted.
   private var lastMarked = EntryID.zero
 
@@ -227,7 +227,7 @@ public struct StoreMember: ~Copyable, Core {
     for effect in raftEffects {
       switch effect {
       case .persist(let request):
-        heldMessages.recordPersistRequested(request.sequence)
+        messagesAwaitingPersist.recordPersistRequested(request.sequence)
         log.append(
           PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
@@ -235,7 +235,7 @@ public struct StoreMember: ~Copyable, Core {
       case .send(let message):
         output.emit(.send(raftFrames.encodeFrame(message), to: message.to))
       case .sendAfterPersist(let message):
-        heldMessages.send(raftFrames.encodeFrame(message), to: message.to, into: &output)
+        messagesAwaitingPersist.send(raftFrames.encodeFrame(message), to: message.to, into: &output)
       case .committed:
         // Committed entries are applied in `finishStep`, a limited number at a time.
         break
@@ -366,7 +366,7 @@ public struct StoreMember: ~Copyable, Core {
     case .log:
       rollbackDetector.recordDurable(log.hardState.term)
       if let sequence = log.recordFlushCompleted() {
-        heldMessages.handlePersistCompleted(sequence, into: &output)
+        messagesAwaitingPersist.handlePersistCompleted(sequence, into: &output)
         stepRaft(.persisted(sequence))
       }
     case .spare:

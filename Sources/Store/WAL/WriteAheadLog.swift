@@ -340,7 +340,7 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// The durable part of each file of the log.
-  public var extents: [DurableWALRange] {
+  public var durableRanges: [DurableWALRange] {
     segments.filter { $0.generation <= durable.generation }.map { segment in
       DurableWALRange(
         file: WALSegment.segmentFilePath(segment.generation, in: configuration.directory),

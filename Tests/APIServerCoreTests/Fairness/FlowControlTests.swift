@@ -204,7 +204,7 @@ import Testing
       events = [.tick]
     }
     #expect(ended.count == 10 && ended.first == 9)
-    #expect(longest <= ListStream.sliceBytesMax + 2000)
+    #expect(longest <= ListStream.batchBytesMax + 2000)
   }
 
   @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])

@@ -12,7 +12,7 @@ import Testing
       sharing.beginIteration()
       guard let id = sharing.nextRequest() else { return nil }
       sharing.enqueue(id, claims[Int(id.number)])
-      sharing.chargeCost(FairWorkScheduler.sliceCost, to: claims[Int(id.number)])
+      sharing.chargeCost(FairWorkScheduler.timeSliceCost, to: claims[Int(id.number)])
       #expect(sharing.nextRequest() == nil)
       return Int(id.number)
     }

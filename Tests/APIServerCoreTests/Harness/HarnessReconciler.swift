@@ -58,8 +58,8 @@ final class HarnessReconciler {
     var context = PlanContext(now: harness.moment.wall, random: random.fork())
     context.savedState = memories[key]
     var plan = reconciler.reconcile(key, in: view, context: &context)
-    if let query = plan.usageRequest {
-      context.usage = PodMetricsResponse(to: query, usage, received: context.now)
+    if let query = plan.podMetricsRequest {
+      context.podMetrics = PodMetricsResponse(to: query, usage, received: context.now)
       plan = reconciler.reconcile(key, in: view, context: &context)
     }
     memories[key] = context.savedState

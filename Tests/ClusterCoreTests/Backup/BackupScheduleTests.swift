@@ -66,7 +66,7 @@ private func time(minutes: Int64) -> WallTime {
     #expect(attempts == [0, 1, 3, 7, 15, 31, 63, 123, 183, 243])
     #expect(try decide(at: 244, revision: 7) == .backUp)
     succeed(at: 244)
-    #expect(schedule.record.lastFailure == nil)
+    #expect(schedule.backupStatus.lastFailure == nil)
   }
 
   @Test
@@ -87,10 +87,10 @@ private func time(minutes: Int64) -> WallTime {
   {
     settings.isEnabled = false
     #expect(try decide(at: 0) == .wait)
-    #expect(schedule.record.interval == nil)
+    #expect(schedule.backupStatus.interval == nil)
     settings.isEnabled = true
     #expect(try decide(at: 9000) == .backUp)
-    #expect(schedule.record.since == time(minutes: 9000))
+    #expect(schedule.backupStatus.since == time(minutes: 9000))
   }
 
   @Test func `invalid settings do not fall back to the defaults`() throws {

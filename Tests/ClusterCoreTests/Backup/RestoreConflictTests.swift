@@ -27,7 +27,7 @@ private func time(_ seconds: Int64) -> WallTime {
   @Test(arguments: [nil, -1, .min, .max] as [Int64?])
   func `the original cluster does not stop for a restore of unknown age`(age: Int64?) {
     var conflict = RestoreConflict()
-    conflict.lastServed = time(-86_400)
+    conflict.lastServingTime = time(-86_400)
     #expect(conflict.wasClusterServing(since: RestoreConflict.restoreTime(age: age, now: time(0))))
   }
 

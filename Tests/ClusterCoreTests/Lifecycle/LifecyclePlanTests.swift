@@ -25,7 +25,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test func `the only store member does not start without its data`() throws {
-    var plan = StartPlan(host: record("a", 1))
+    var plan = HostStartPlan(host: record("a", 1))
     plan.memberDirectory = "/d"
     #expect(try plan.steps().contains(.announce))
     plan.servers = HostList([record("a", 1)])
@@ -39,7 +39,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   {
     var changed = record("a", 1)
     changed.generation = 1
-    var plan = StartPlan(host: changed)
+    var plan = HostStartPlan(host: changed)
     plan.servers = HostList([record("b", 2)])
     let order = try plan.steps().filter { $0 == .addMember || $0 == .updateProcesses }
     #expect(order == [.addMember, .updateProcesses])

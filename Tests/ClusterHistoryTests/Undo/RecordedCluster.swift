@@ -70,7 +70,7 @@ final class RecordedCluster {
 
   /// Performs the steps of a plan, including those with conflicts.
   func perform(_ plan: UndoPlan) throws {
-    userAgent = plan.tag
+    userAgent = plan.clientName
     defer { userAgent = "kubectl" }
     for step in plan.steps {
       let kind = try #require(Kind.all.first { $0.qualifiedPlural == step.resource })

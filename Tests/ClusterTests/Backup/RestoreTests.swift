@@ -25,16 +25,16 @@ import Testing
   }
 
   func target(_ archive: BackupArchive, existing: ClusterPlan? = nil, _ arguments: [String] = [])
-    throws -> RestoreTarget
+    throws -> RestoredHostConfiguration
   {
-    try RestoreTarget(
+    try RestoredHostConfiguration(
       archive, existing: existing, isNewHost: existing == nil,
       values: Command.restore.parse(arguments), directory: directory)
   }
 
   func install(_ archive: BackupArchive, existing: ClusterPlan? = nil) throws {
     if let existing { try Files.replace(directory.clusterFile, with: existing.encoded) }
-    try RestoredFiles(
+    try BackupFileRestorer(
       archive: archive, target: target(archive, existing: existing), directory: directory,
       steps: StepPrinter()
     ).install()

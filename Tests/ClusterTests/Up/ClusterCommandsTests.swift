@@ -25,7 +25,7 @@ import Testing
     ]
     // The program removes the flag that only root's command lines end with.
     let words = row.command.dropFirst().drop { $0 == "store" }.prefix {
-      $0 != UnprivilegedStart.flag
+      $0 != PrivilegeDropper.flag
     }
     let command = try #require(commands.first { $0.name == words.first })
     return try command.parse(Array(words.dropFirst()))

@@ -20,7 +20,7 @@ struct PipelineFixture {
     workloads = changes.at("deploy", "kind") == "Rollout" ? .rollouts.optional : .deployments
     for collection in collections { cache.apply(.listed([]), to: collection) }
     let toolbox = BuildToolsImage(image: "tools", nodes: ["n1"], mirror: nil, program: "keelson")
-    cache.apply(.changed(toolbox.configMap), to: .toolboxes)
+    cache.apply(.changed(toolbox.configMap), to: .buildToolsConfigMaps)
     let spec: JSONValue = [
       "source": ["url": "git://forge/web", "pollSeconds": 1], "deploy": ["name": "web"],
       "tests": [["name": "unit"]], "notify": ["phases": ["Failed"]],
@@ -99,14 +99,15 @@ struct PipelineFixture {
   private mutating func perform(_ write: APIWrite) {
     history.append(write)
     for collection in collections {
-      let root = collection.address(of: "", in: "shop").collectionPath
+      let root = collection.objectReference(of: "", in: "shop").collectionPath
       guard write.path.hasPrefix(root) else { continue }
       let name =
         APIObjectReference(of: write.body)?.name ?? String(write.path.dropFirst(root.count + 1))
       switch write.method {
       case "PUT": cache.apply(.changed(write.body), to: collection)
       case "DELETE":
-        cache.apply(.removed(collection.address(of: name, in: "shop").makeObject()), to: collection)
+        cache.apply(
+          .removed(collection.objectReference(of: name, in: "shop").makeObject()), to: collection)
       default: merge(write.body, into: name, of: collection)
       }
     }
@@ -115,7 +116,7 @@ struct PipelineFixture {
   private mutating func merge(_ fields: JSONValue, into name: String, of kind: WatchedCollection) {
     let old =
       cache.object(of: kind, named: name, in: "shop")
-      ?? kind.address(of: name, in: "shop").makeObject()
+      ?? kind.objectReference(of: name, in: "shop").makeObject()
     let increment: Int64 = fields.at("spec").isNull ? 0 : 1
     let generation = JSONValue.integer((old.at("metadata", "generation").int64 ?? 0) + increment)
     let stamp: JSONValue = ["metadata": ["uid": .string(name), "generation": generation]]

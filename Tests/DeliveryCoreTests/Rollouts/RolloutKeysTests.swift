@@ -30,7 +30,7 @@ import Testing
   {
     let old =
       cache.object(of: collection, named: name, in: "a")
-      ?? collection.address(of: name, in: "a").makeObject()
+      ?? collection.objectReference(of: name, in: "a").makeObject()
     let changes = cache.apply(.changed(old.merging(fields)), to: collection)
     return Set(
       changes.flatMap { RolloutController().keysToReconcile(old: $0.old, new: $0.new, in: cache) })

@@ -36,19 +36,19 @@ import Testing
   }
 
   private mutating func measure(_ outcome: DeliveryCore.GateMeasurement) {
-    for (name, _) in progress.attempt?.pendingRuns ?? [] {
+    for (name, _) in progress.attempt?.pendingGates ?? [] {
       progress.attempt?.record([name: outcome], at: now)
     }
     advance()
   }
 
-  private mutating func grant(_ request: RolloutRequest) {
+  private mutating func grant(_ request: RolloutUserAction) {
     progress.apply(request, in: workload, now: now)
     advance()
   }
 
   @Test mutating func `waits for pods, then for pauses, then for the analysis`() {
-    #expect(weights == ["a": 100, "b": 0] && progress.attempt?.pendingRuns.isEmpty == true)
+    #expect(weights == ["a": 100, "b": 0] && progress.attempt?.pendingGates.isEmpty == true)
     supplyPods()
     advance(seconds: 9)
     #expect(weights == ["a": 95, "b": 5] && progress.percents == ["a": 100, "b": 5])

@@ -40,7 +40,7 @@ private func project(restart: String) throws -> (ProjectTranslation, workload: J
     #expect(
       found.retainedFilesName(keptFor: translation.project.services[0], in: translation)
         == "files-1")
-    #expect(after.staleObjects(for: translation, recreating: false) == [found.address])
+    #expect(after.staleObjects(for: translation, recreating: false) == [found.objectReference])
     #expect(found.startWrite.method == "POST")
     #expect(found.startWrite.body == workload)
   }
@@ -48,7 +48,7 @@ private func project(restart: String) throws -> (ProjectTranslation, workload: J
   @Test func `a workload saved in a placeholder pod is ignored once any workload exists`() throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let workloads = inventory([pod, try project(restart: "always").workload]).workloads
-    #expect(workloads.map(\.address.kind) == ["Deployment"])
+    #expect(workloads.map(\.objectReference.kind) == ["Deployment"])
     #expect(workloads.first?.isActive == true)
   }
 

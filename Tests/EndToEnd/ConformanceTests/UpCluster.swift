@@ -127,7 +127,7 @@ struct UpCluster {
 
   /// Kills all processes, starting with the supervisor.
   func killAll() async throws {
-    let boot = try HostIdentity.bootID()
+    let boot = try HostBootIdentity.bootID()
     let processesByName = try processesByName()
     let all = [processesByName["supervise"]].compactMap { $0 } + processesByName.values
     for process in all where try process.isAlive(boot: boot) {

@@ -37,7 +37,7 @@ extension Conformance {
         let down = try await cluster.run(["down", "--purge"])
         #expect(down.status == 0, "\(down)")
         #expect(!Files.exists(cluster.path))
-        for process in processes { #expect(try !process.isAlive(boot: HostIdentity.bootID())) }
+        for process in processes { #expect(try !process.isAlive(boot: HostBootIdentity.bootID())) }
       }
     }
 
@@ -68,7 +68,7 @@ extension Conformance {
     {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up"])
-        let boot = try HostIdentity.bootID()
+        let boot = try HostBootIdentity.bootID()
         let first = try cluster.processesByName()
         for name in ["s2", "n1"] { try Process(pid: #require(first[name]).pid).signal(.kill) }
         try await eventually("both are started again", within: .seconds(20)) { () -> Bool? in

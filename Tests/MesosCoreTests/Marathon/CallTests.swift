@@ -45,7 +45,7 @@ import Testing
 
   @Test mutating func `a corrupt deployment blocks all writes and is reported by name`() throws {
     try rig.post(#""mem": 1"#)
-    let damaged = WatchedCollection.history.address(of: "by-hand").makeObject(["spec": [:]])
+    let damaged = WatchedCollection.history.objectReference(of: "by-hand").makeObject(["spec": [:]])
     rig.cache.apply(.changed(damaged), to: .history)
     #expect(rig.writtenApps().isEmpty)
     #expect(try rig.call("GET", "/v2/apps").body.text.contains("by-hand"))

@@ -4,12 +4,12 @@ import Testing
 @testable import MesosCore
 
 @Suite struct AllocatorTests {
-  private func resources(_ cores: Int, _ gibibytes: Int) -> Resources {
-    Resources(cpuMilli: Int64(cores) * 1000, memoryBytes: Int64(gibibytes) << 30)
+  private func resources(_ cores: Int, _ gibibytes: Int) -> OfferResources {
+    OfferResources(cpuMilli: Int64(cores) * 1000, memoryBytes: Int64(gibibytes) << 30)
   }
 
   /// Returns each framework's number of tasks, when each launches one for every offer that fits.
-  private func fill(_ pool: Resources, with requests: [Resources]) -> [Int] {
+  private func fill(_ pool: OfferResources, with requests: [OfferResources]) -> [Int] {
     var candidates = requests.indices.map { OfferAllocator.Candidate(id: "\($0)") }
     var (counts, free) = (requests.map { _ in 0 }, pool)
     while true {
@@ -40,7 +40,7 @@ import Testing
         resources(1 + random.randomBelow(8), 1 + random.randomBelow(16))
       }
       let counts = fill(pool, with: requests)
-      func held(by index: Int, plus more: Int = 0) -> Resources {
+      func held(by index: Int, plus more: Int = 0) -> OfferResources {
         repeatElement(requests[index], count: max(counts[index] + more, 0)).reduce(.zero, +)
       }
       let free = requests.indices.reduce(pool) { $0 - held(by: $1) }

@@ -85,7 +85,7 @@ struct MasterRig {
       let collection: WatchedCollection = path[4] == "pods" ? .pods : .records
       if writes[0].method == "DELETE" {
         cache.apply(
-          .removed(collection.address(of: name, in: path[3]).makeObject()), to: collection)
+          .removed(collection.objectReference(of: name, in: path[3]).makeObject()), to: collection)
       } else {
         let bound = JSONMergePatch.apply(["spec": ["nodeName": "n1"]], to: writes[0].body)
         cache.apply(.changed(bound), to: collection)

@@ -42,7 +42,9 @@ import Testing
     cores: String, offers: Int
   ) {
     let spec: JSONValue = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
-    let pod = WatchedCollection.pods.address(of: "large", in: "default").makeObject(["spec": spec])
+    let pod = WatchedCollection.pods.objectReference(of: "large", in: "default").makeObject([
+      "spec": spec
+    ])
     rig.cache.apply(.changed(pod), to: .pods)
     rig.resizeNode(to: 6)
     rig.runUntilIdle()

@@ -11,7 +11,7 @@ let sampleTask: JSONValue = [
 ]
 
 @Suite struct ProtocolTests {
-  private func spec(_ change: JSONValue) throws(CallError) -> TaskSpec {
+  private func spec(_ change: JSONValue) throws(SchedulerCallError) -> TaskSpec {
     try TaskSpec(MessageField(JSONMergePatch.apply(change, to: sampleTask), path: "task"))
   }
 
@@ -21,7 +21,7 @@ let sampleTask: JSONValue = [
 
   @Test func `the error for an invalid scheduler call names the field`() {
     let message = "task.resources[0].scalar.value must be a non-negative number"
-    #expect(throws: CallError(message)) {
+    #expect(throws: SchedulerCallError(message)) {
       try spec(["resources": [["name": "mem", "scalar": ["value": -1]]]])
     }
   }

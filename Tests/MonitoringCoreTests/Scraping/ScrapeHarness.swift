@@ -19,7 +19,7 @@ final class ScrapeHarness {
   }
 
   @discardableResult
-  func scrape(_ page: Bytes, isOpenMetrics: Bool = false) -> Scraper.Report {
+  func scrape(_ page: Bytes, isOpenMetrics: Bool = false) -> Scraper.ScrapeReport {
     now += 1000
     let page = ScrapeResponse(page, isOpenMetrics: isOpenMetrics)
     return scraper.storeScrapeResult(

@@ -30,7 +30,7 @@ import Testing
     let names = ["a", "b"].map { last in
       let name = String(repeating: "n", count: 252) + last
       let policy = NetworkPolicy(namespace: String(name.prefix(63)), name: name, spec: [:])
-      return PolicyRules(policy, family: .v4).subjects.name
+      return PolicyRules(policy, family: .v4).selectedPods.name
     }
     #expect(names[0] != names[1] && names[0].count < 256)
   }

@@ -150,7 +150,7 @@ import Testing
 
   @Test func `conn_reuse_mode is enabled only on kernels where it drops no packets`() {
     let modes = ["4.19.0-27-amd64", "5.8.18", "5.9-rc1", "5.15.0-91-generic", "6.1.0\n"].map {
-      IPVSSysctl.requiredSettings(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
+      IPVSSysctl.requiredSysctls(forKernel: $0).first { $0.name == "conn_reuse_mode" }?.value
     }
     #expect(modes == [0, 0, 1, 1, 1])
   }

@@ -25,10 +25,12 @@ extension AddOn {
   ) { context in
     let account = ACMENames.account
     let rules: JSONValue = [
-      RBAC.rule("", ["secrets"], ["get", "list", "watch", "create", "patch"]),
-      RBAC.rule("", ["namespaces"], ["list", "watch"]), RBAC.rule("", ["events"], ["create"]),
-      RBAC.rule("networking.k8s.io", ["ingresses", "ingressclasses"], ["list", "watch"]),
-      RBAC.rule(.string(GatewayAPI.group), ["gateways", "gatewayclasses"], ["list", "watch"]),
+      RBACManifests.rule("", ["secrets"], ["get", "list", "watch", "create", "patch"]),
+      RBACManifests.rule("", ["namespaces"], ["list", "watch"]),
+      RBACManifests.rule("", ["events"], ["create"]),
+      RBACManifests.rule("networking.k8s.io", ["ingresses", "ingressclasses"], ["list", "watch"]),
+      RBACManifests.rule(
+        .string(GatewayAPI.group), ["gateways", "gatewayclasses"], ["list", "watch"]),
     ]
     let options = ["email", "ca-file"].filter { context[$0] != "none" }.map {
       "--\($0)=\(context[$0])"
@@ -38,7 +40,7 @@ extension AddOn {
         APIObjectReference("v1", "Namespace", name: account.namespace).makeObject(),
         APIObjectReference("v1", "Secret", namespace: account.namespace, name: account.name)
           .makeObject(),
-      ] + RBAC.roleAndBinding(of: "acme", rules),
+      ] + RBACManifests.roleAndBinding(of: "acme", rules),
       process: AddOnProcess(
         arguments: ["acme", "--kubeconfig", context.kubeconfig, "--acme-server", context["server"]]
           + options),

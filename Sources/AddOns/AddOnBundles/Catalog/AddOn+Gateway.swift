@@ -9,7 +9,7 @@ extension AddOn {
   ) { _ in
     let gatewayClass = APIObjectReference(GatewayAPI.group + "/v1", "GatewayClass", name: "keelson")
     // A Gateway opens ports on the nodes, so the role `edit` does not include it.
-    let roles = RBAC.userRoles(
+    let roles = RBACManifests.userRoles(
       of: "gateway", ["httproutes", "grpcroutes", "referencegrants"], readOnly: ["gateways"],
       group: GatewayAPI.group)
     return AddOnBundle(

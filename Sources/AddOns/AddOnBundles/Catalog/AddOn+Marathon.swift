@@ -28,12 +28,15 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
         APIObjectReference("v1", "Namespace", name: namespace).makeObject(),
         Self.deployment.definition,
       ],
-      server.objects, RBAC.roleAndBinding(of: "marathon", in: namespace, processRules),
-      RBAC.serviceAccountWithRole(
+      server.objects, RBACManifests.roleAndBinding(of: "marathon", in: namespace, processRules),
+      RBACManifests.serviceAccountWithRole(
         "viewer", in: namespace, [deploymentsRule(["get", "list", "watch"])]),
-      RBAC.serviceAccountWithRole(
+      RBACManifests.serviceAccountWithRole(
         "operator", in: namespace,
-        [deploymentsRule(["get", "list", "watch", "create"]), RBAC.rule("", ["pods"], ["create"])]),
+        [
+          deploymentsRule(["get", "list", "watch", "create"]),
+          RBACManifests.rule("", ["pods"], ["create"]),
+        ]),
     ]
     return AddOnBundle(
       objects: objects.flatMap(\.self),
@@ -47,7 +50,7 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
       ])
   }
 
-  private static var deployment: CustomKind {
+  private static var deployment: CustomKindDefinition {
     let spec: JSONValue = [
       "version": text, "user": text, "address": text, "method": text, "path": text,
       "apps": listSchema(
@@ -62,7 +65,7 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
       printerColumn("Method", ".spec.method"), printerColumn("Path", ".spec.path"),
       printerColumn("User", ".spec.user"),
     ]
-    return CustomKind(
+    return CustomKindDefinition(
       kind: "MarathonDeployment", spec: objectSchema(spec, required: ["version"]),
       status: objectSchema(["phase": text, "stepsDone": integer]),
       extraFields: ["additionalPrinterColumns": columns])
@@ -72,14 +75,14 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
     let manageVerbs: JSONValue = ["list", "watch", "create", "patch", "delete"]
     return [
       deploymentsRule(["list", "watch", "create", "delete"]),
-      RBAC.rule("keelson.dev", ["marathondeployments/status"], ["update"]),
-      RBAC.rule("apps", ["deployments"], manageVerbs),
-      RBAC.rule("", ["services", "persistentvolumeclaims"], manageVerbs),
-      RBAC.rule("", ["pods"], ["list", "watch", "patch", "delete"]),
+      RBACManifests.rule("keelson.dev", ["marathondeployments/status"], ["update"]),
+      RBACManifests.rule("apps", ["deployments"], manageVerbs),
+      RBACManifests.rule("", ["services", "persistentvolumeclaims"], manageVerbs),
+      RBACManifests.rule("", ["pods"], ["list", "watch", "patch", "delete"]),
     ]
   }
 
   private func deploymentsRule(_ verbs: JSONValue) -> JSONValue {
-    RBAC.rule("keelson.dev", ["marathondeployments"], verbs)
+    RBACManifests.rule("keelson.dev", ["marathondeployments"], verbs)
   }
 }

@@ -123,7 +123,7 @@ private struct MonitoringBundle {
         "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
         "type": "kubernetes.io/service-account-token",
       ]),
-      RBAC.binding(
+      RBACManifests.binding(
         name, in: namespace, to: "metrics-reader",
         for: ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]),
     ]
@@ -136,16 +136,16 @@ private struct MonitoringBundle {
     ]
     let reader = APIObjectReference(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    let autoscaler = RBAC.userSubject("system:kube-controller-manager")
-    return RBAC.roleAndBinding(of: "monitoring", rules) + [
+    let autoscaler = RBACManifests.userSubject("system:kube-controller-manager")
+    return RBACManifests.roleAndBinding(of: "monitoring", rules) + [
       reader.makeObject(["rules": [readRule]]),
-      RBAC.binding("autoscaler", in: namespace, to: reader.name, for: autoscaler),
+      RBACManifests.binding("autoscaler", in: namespace, to: reader.name, for: autoscaler),
     ]
   }
 
   private var rules: JSONValue {
     func watchRule(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
-      RBAC.rule(group, resources, ["list", "watch"])
+      RBACManifests.rule(group, resources, ["list", "watch"])
     }
     return [
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
@@ -157,9 +157,10 @@ private struct MonitoringBundle {
       watchRule("autoscaling", ["horizontalpodautoscalers"]),
       watchRule("policy", ["poddisruptionbudgets"]),
       watchRule("batch", ["jobs", "cronjobs"]), watchRule(.string(MonitoringKinds.group), ["*"]),
-      RBAC.rule("", ["nodes/proxy"], ["get"]), RBAC.rule("", ["events"], ["create"]),
-      RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
-      RBAC.rule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
+      RBACManifests.rule("", ["nodes/proxy"], ["get"]),
+      RBACManifests.rule("", ["events"], ["create"]),
+      RBACManifests.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+      RBACManifests.rule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
       ["nonResourceURLs": ["/metrics"], "verbs": ["get"]],
     ]
   }

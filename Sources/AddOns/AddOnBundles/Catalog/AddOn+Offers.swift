@@ -21,14 +21,14 @@ private struct OffersBundle {
 
   private let systemNamespace = OffersObjectNames.ownNamespace
   private let taskNamespace = OffersObjectNames.taskNamespace
-  private let podRule = RBAC.rule("", ["pods"], ["create", "delete"])
+  private let podRule = RBACManifests.rule("", ["pods"], ["create", "delete"])
 
   var bundle: AddOnBundle {
     let server = AddOnServerManifests(addOn: "offers", context: context)
     let namespaces = [systemNamespace, taskNamespace].map {
       APIObjectReference("v1", "Namespace", name: $0).makeObject()
     }
-    let account = RBAC.serviceAccountWithRole("framework", in: taskNamespace, [podRule])
+    let account = RBACManifests.serviceAccountWithRole("framework", in: taskNamespace, [podRule])
     return AddOnBundle(
       objects: namespaces + priorityClasses + server.objects + rbacObjects + account,
       process: AddOnProcess(
@@ -55,11 +55,11 @@ private struct OffersBundle {
   }
 
   private var rbacObjects: [JSONValue] {
-    let readRule = RBAC.rule("", ["namespaces", "nodes", "pods"], ["list", "watch"])
-    let configMapRule = RBAC.rule(
+    let readRule = RBACManifests.rule("", ["namespaces", "nodes", "pods"], ["list", "watch"])
+    let configMapRule = RBACManifests.rule(
       "", ["configmaps"], ["list", "watch", "create", "patch", "delete"])
-    return RBAC.roleAndBinding(of: "offers", [readRule])
-      + RBAC.roleAndBinding(of: "offers", in: systemNamespace, [podRule, configMapRule])
-      + RBAC.roleAndBinding(of: "offers", in: taskNamespace, [podRule])
+    return RBACManifests.roleAndBinding(of: "offers", [readRule])
+      + RBACManifests.roleAndBinding(of: "offers", in: systemNamespace, [podRule, configMapRule])
+      + RBACManifests.roleAndBinding(of: "offers", in: taskNamespace, [podRule])
   }
 }

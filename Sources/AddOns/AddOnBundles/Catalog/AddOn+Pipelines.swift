@@ -75,31 +75,31 @@ private struct PipelinesBundle {
 
   private var processRBAC: [JSONValue] {
     let clusterRules: JSONValue = [
-      RBAC.rule("keelson.dev", ["pipelines"], ["list", "watch"]),
-      RBAC.rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
-      RBAC.rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
-      RBAC.rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
-      RBAC.rule("apps", ["deployments"], ["list", "watch", "patch"]),
-      RBAC.rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
-      RBAC.rule("", ["persistentvolumeclaims"], ["list", "watch", "create"]),
-      RBAC.rule("", ["pods", "namespaces", "serviceaccounts"], ["list", "watch"]),
-      RBAC.rule("", ["events"], ["create"]),
-      RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+      RBACManifests.rule("keelson.dev", ["pipelines"], ["list", "watch"]),
+      RBACManifests.rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
+      RBACManifests.rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
+      RBACManifests.rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
+      RBACManifests.rule("apps", ["deployments"], ["list", "watch", "patch"]),
+      RBACManifests.rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
+      RBACManifests.rule("", ["persistentvolumeclaims"], ["list", "watch", "create"]),
+      RBACManifests.rule("", ["pods", "namespaces", "serviceaccounts"], ["list", "watch"]),
+      RBACManifests.rule("", ["events"], ["create"]),
+      RBACManifests.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
     ]
     let secret = AddOn.registrySecret
-    let secretRule = RBAC.rule("", ["secrets"], ["get"]).merging([
+    let secretRule = RBACManifests.rule("", ["secrets"], ["get"]).merging([
       "resourceNames": [.string(secret.name)]
     ])
-    return RBAC.roleAndBinding(of: "pipelines", clusterRules)
-      + RBAC.roleAndBinding(of: "pipelines", in: secret.namespace, [secretRule])
+    return RBACManifests.roleAndBinding(of: "pipelines", clusterRules)
+      + RBACManifests.roleAndBinding(of: "pipelines", in: secret.namespace, [secretRule])
   }
 
   /// Extends the roles `view` and `edit` to the new kinds, and lets all users read the ConfigMap of
   /// `BuildToolsImage`.
   private var userRBAC: [JSONValue] {
-    let readRule = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
+    let readRule = RBACManifests.rule("", ["configmaps"], ["get", "list", "watch"])
     let allUsers: JSONValue = ["kind": "Group", "name": "system:authenticated"]
-    return RBAC.userRoles(of: "pipelines", ["pipelines", "releases"])
-      + RBAC.roleAndBinding("toolbox", in: namespace, [readRule], for: allUsers)
+    return RBACManifests.userRoles(of: "pipelines", ["pipelines", "releases"])
+      + RBACManifests.roleAndBinding("toolbox", in: namespace, [readRule], for: allUsers)
   }
 }

@@ -31,12 +31,12 @@ extension AddOn {
   ) { RegistryBundle(context: $0).bundle }
 
   /// The Secret with the credentials for pushing to the registry.
-  public static let registrySecret = registryObjectAddress("v1", "Secret")
+  public static let registrySecret = registryObjectReference("v1", "Secret")
 }
 
 private let namespace = "keelson-registry"
 
-private func registryObjectAddress(_ apiVersion: String, _ kind: String) -> APIObjectReference {
+private func registryObjectReference(_ apiVersion: String, _ kind: String) -> APIObjectReference {
   APIObjectReference(apiVersion, kind, namespace: namespace, name: "registry")
 }
 
@@ -52,7 +52,7 @@ private struct RegistryBundle {
         APIObjectReference("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
         deployment,
       ], serverNames: names,
-      service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),
+      service: (registryObjectReference("v1", "Service"), Int(RegistryServerRole.reader.port)),
       files: ["auth.json": credentials],
       hints: [
         "Push a local image:             keelson image push app:1",
@@ -84,14 +84,14 @@ private struct RegistryBundle {
       ["name": "pull", "port": .integer(RegistryServerRole.reader.port)],
       ["name": "control", "port": .integer(RegistryServerRole.controlPort)],
     ]
-    return registryObjectAddress("v1", "Service").makeObject([
+    return registryObjectReference("v1", "Service").makeObject([
       "spec": ["clusterIP": .string(ClusterRegistry.address), "selector": labels, "ports": ports]
     ])
   }
 
   private var claim: JSONValue {
     let resources: JSONValue = ["requests": ["storage": .string(context["size"])]]
-    return registryObjectAddress("v1", "PersistentVolumeClaim").makeObject([
+    return registryObjectReference("v1", "PersistentVolumeClaim").makeObject([
       "spec": ["accessModes": ["ReadWriteOnce"], "resources": resources]
     ])
   }
@@ -100,7 +100,7 @@ private struct RegistryBundle {
     // The image name never changes, so an annotation with the image digest triggers a rollout when
     // the image changes.
     let annotations: JSONValue = ["keelson.dev/image-digest": .string(context.image.digest)]
-    return registryObjectAddress("apps/v1", "Deployment").makeObject([
+    return registryObjectReference("apps/v1", "Deployment").makeObject([
       "spec": [
         "replicas": 1, "strategy": ["type": "Recreate"], "selector": ["matchLabels": labels],
         "template": ["metadata": ["labels": labels, "annotations": annotations], "spec": pod],

@@ -11,8 +11,8 @@ extension AddOn {
     let replicaOverrideSwitch = APIObjectReference.replicaOverrideSwitch.makeObject()
     return AddOnBundle(
       objects: [RolloutsBundle.kind.definition, replicaOverrideSwitch]
-        + RBAC.userRoles(of: "rollouts", RolloutsBundle.resources)
-        + RBAC.roleAndBinding(of: "rollouts", RolloutsBundle.rules),
+        + RBACManifests.userRoles(of: "rollouts", RolloutsBundle.resources)
+        + RBACManifests.roleAndBinding(of: "rollouts", RolloutsBundle.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
       hints: [
@@ -23,7 +23,7 @@ extension AddOn {
 }
 
 private enum RolloutsBundle: OpenAPISchemaBuilding {
-  static var kind: CustomKind {
+  static var kind: CustomKindDefinition {
     let scale: JSONValue = [
       "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
       "labelSelectorPath": ".status.selector",
@@ -34,7 +34,7 @@ private enum RolloutsBundle: OpenAPISchemaBuilding {
       "workloadRef": openObjectSchema(), "paused": boolean, "minReadySeconds": integer,
       "revisionHistoryLimit": integer, "progressDeadlineSeconds": integer,
     ])
-    return CustomKind(
+    return CustomKindDefinition(
       kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObjectSchema(),
       extraFields: ["subresources": ["scale": scale], "additionalPrinterColumns": columns])
   }
@@ -51,14 +51,15 @@ private enum RolloutsBundle: OpenAPISchemaBuilding {
 
   static var rules: JSONValue {
     func watchRule(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
-      RBAC.rule(group, [resource], .array(["list", "watch"] + verbs))
+      RBACManifests.rule(group, [resource], .array(["list", "watch"] + verbs))
     }
     return [
-      RBAC.rule(
+      RBACManifests.rule(
         "keelson.dev", resources, ["get", "list", "watch", "create", "update", "patch", "delete"]),
       watchRule("apps", "deployments", and: ["create", "patch"]),
       watchRule("apps", "replicasets", and: []), watchRule("", "services", and: ["patch"]),
-      watchRule("batch", "jobs", and: ["create", "delete"]), RBAC.rule("", ["events"], ["create"]),
+      watchRule("batch", "jobs", and: ["create", "delete"]),
+      RBACManifests.rule("", ["events"], ["create"]),
       [
         "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
         "verbs": ["get"],

@@ -24,8 +24,9 @@ struct AddOnServerManifests {
   var objects: [JSONValue] {
     let user = AddOn.userName(of: addOn)
     return [
-      RBAC.binding(
-        user + ":reviews", in: nil, to: "system:auth-delegator", for: RBAC.userSubject(user))
+      RBACManifests.binding(
+        user + ":reviews", in: nil, to: "system:auth-delegator",
+        for: RBACManifests.userSubject(user))
     ]
   }
 

@@ -35,7 +35,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
   private static func customResourceDefinition(
     _ kind: String, _ shortNames: JSONValue, _ spec: JSONValue, _ columns: [JSONValue]
   ) -> JSONValue {
-    let definition = CustomKind(
+    let definition = CustomKindDefinition(
       group: GatewayAPI.group, kind: kind, shortNames: shortNames, categories: ["gateway-api"],
       spec: spec, status: columns.isEmpty ? .none : .some(openObjectSchema()),
       extraFields: ["additionalPrinterColumns": .array(columns + [ageColumn])]

@@ -20,7 +20,7 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
   private static func customResourceDefinition(
     _ kind: String, version: String = "v1", shortName: JSONValue, spec: JSONValue
   ) -> JSONValue {
-    CustomKind(
+    CustomKindDefinition(
       group: group, version: version, kind: kind, shortNames: [shortName],
       categories: ["prometheus-operator"], spec: spec
     ).definition

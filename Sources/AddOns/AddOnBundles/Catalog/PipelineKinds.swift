@@ -8,11 +8,11 @@ import KubeClientCore
 /// characters of a Job name.
 enum PipelineKinds: OpenAPISchemaBuilding {
   static let definitions = [
-    CustomKind(
+    CustomKindDefinition(
       kind: "Pipeline", spec: pipeline, status: openObjectSchema(),
       extraFields: crdVersionFields(
         nameLength: 30, firstColumn: printerColumn("Release", ".status.release"))),
-    CustomKind(
+    CustomKindDefinition(
       kind: "Release", spec: release, status: openObjectSchema(),
       extraFields: crdVersionFields(
         nameLength: 36, firstColumn: printerColumn("Author", ".status.commit.author"))),

@@ -53,7 +53,7 @@ public final class ImageBuilder {
     }
     let (id, plan) = try buildStage(target)
     let destination = "docker://\(BuildToolsImage.gateway)/\(spec.repository):\(spec.tag)"
-    try ToolRunner.run(
+    try BuildToolRunner.run(
       registryCommand("push") + [
         "--retry=10", "--format=v2s2", "--digestfile=/tmp/digest", id, destination,
       ])
@@ -110,7 +110,7 @@ public final class ImageBuilder {
     guard configuration["Volumes"]?.object?.isEmpty == false else { return base }
     return try cache.image(for: [base]) {
       let container = try cache.runBuildah("from", "--pull-never", "--format=docker", base)
-      try ToolRunner.run(cache.buildah + ["config", "--volume=-", container])
+      try BuildToolRunner.run(cache.buildah + ["config", "--volume=-", container])
       return try cache.runBuildah(
         "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
         container)
@@ -122,7 +122,8 @@ public final class ImageBuilder {
     report("FROM \(name)")
     _ = try ImageReference(name)
     let flags = platform.map { ["--platform=\($0)"] } ?? []
-    let id = try ToolRunner.output(of: registryCommand("pull") + flags + ["--policy=always", name])
+    let id = try BuildToolRunner.output(
+      of: registryCommand("pull") + flags + ["--policy=always", name])
     pulled[[name, platform]] = id
     return id
   }
@@ -159,7 +160,7 @@ public final class ImageBuilder {
       if error is Dockerfile.Failure || error is StepFailure { throw error }
       throw StepFailure(
         description: "\(Dockerfile.Failure(line: line, "\(title): \(error)"))",
-        exitCode: (error as? ToolRunner.ExitError)?.code ?? 1)
+        exitCode: (error as? BuildToolRunner.ExitError)?.code ?? 1)
     }
   }
 }

@@ -42,7 +42,7 @@ final class LayerCache {
     let probe =
       #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
     let driver =
-      (try? ToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
+      (try? BuildToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
     // `XDG_DATA_HOME` keeps buildah's record of which layers the registry already has in the cache
     // directory.
     buildah = [
@@ -55,7 +55,7 @@ final class LayerCache {
 
   private func isTooLarge() throws -> Bool {
     guard Machine.randomUInt64().isMultiple(of: Self.measureInterval) else { return false }
-    return Int(try ToolRunner.output(of: ["du", "-sk", path]).prefix(while: \.isNumber)) ?? 0
+    return Int(try BuildToolRunner.output(of: ["du", "-sk", path]).prefix(while: \.isNumber)) ?? 0
       > Self.kibibytesMax
   }
 
@@ -73,7 +73,7 @@ final class LayerCache {
 
   /// Runs buildah on this cache's storage, and returns its standard output.
   func runBuildah(_ arguments: String...) throws -> String {
-    try ToolRunner.output(of: buildah + arguments)
+    try BuildToolRunner.output(of: buildah + arguments)
   }
 
   /// Flushes the cache's files to disk, and marks them as complete.

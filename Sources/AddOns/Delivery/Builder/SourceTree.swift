@@ -71,7 +71,7 @@ struct SourceTree {
       let script =
         #"cd "$1"; to=$2; shift 2; tar -c --no-recursion "$@" | tar -x --numeric-owner -C "$to""#
       for start in stride(from: 0, to: list.count, by: 400) {
-        try ToolRunner.runShellScript(
+        try BuildToolRunner.runShellScript(
           script, [([root] + base).joined(separator: "/"), target] + list[start...].prefix(400))
       }
     }

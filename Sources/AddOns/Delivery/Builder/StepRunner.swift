@@ -79,7 +79,7 @@ struct StepRunner {
     for (index, mount) in binds {
       let container = try mount["from"].map { try cache.runBuildah("from", "--pull-never", $0) }
       let root = try container.map { try cache.runBuildah("mount", $0) } ?? context.root
-      try ToolRunner.run([
+      try BuildToolRunner.run([
         "cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)",
       ])
       (run.mounts[index]["from"], run.mounts[index]["source"]) = (nil, "./\(index)")
@@ -129,7 +129,7 @@ struct StepRunner {
   }
 
   private func download(_ url: String, as name: String) throws -> String {
-    try ToolRunner.run([
+    try BuildToolRunner.run([
       "curl", "-fsSLg", "--proto", "=http,https", "--output", "\(Self.staging)/\(name)", "--url",
       url,
     ])
@@ -161,7 +161,9 @@ struct StepRunner {
     let roots = try containers.map { try cache.runBuildah("mount", $0) }
     let selected = try SourceTree(root: roots[0]).copySelectedFiles(
       paths, for: copy, into: roots[1])
-    if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, roots[1]]) }
+    if let mode = copy.symbolicMode {
+      try BuildToolRunner.run(["chmod", "-R", "--", mode, roots[1]])
+    }
     var plain = copy
     plain.from = try cache.runBuildah("commit", "--quiet", containers[1])
     return try buildImage([plain.instruction(copying: selected)])
@@ -177,7 +179,7 @@ struct StepRunner {
     let files = sources.filter { (try? Files.status($0).kind) == .file }
     guard !files.isEmpty else { return nil }
     let container = try cache.runBuildah("from", "scratch")
-    try ToolRunner.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
+    try BuildToolRunner.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
     let names = try Files.list(cache.runBuildah("mount", container))
     let sourceNames = files.compactMap { BuildContextPath.normalizedComponents(of: $0).last }
     if Set(names).isSuperset(of: sourceNames) { return nil }
@@ -188,7 +190,7 @@ struct StepRunner {
     -> String
   {
     if let mode = copy.symbolicMode {
-      try ToolRunner.run(["chmod", "-R", "--", mode, Self.staging])
+      try BuildToolRunner.run(["chmod", "-R", "--", mode, Self.staging])
     }
     return try buildImage([copy.instruction(copying: paths)], in: Self.staging)
   }
@@ -218,7 +220,7 @@ struct StepRunner {
       "--identity-label=false",
       "--ignorefile=/dev/null", "--iidfile=/tmp/id", "--file=/tmp/Dockerfile",
     ]
-    try ToolRunner.runShellScript(
+    try BuildToolRunner.runShellScript(
       Self.withoutProgress, prefix + cache.buildah + fixed + flags + [directory ?? context.root])
     return try Files.read("/tmp/id").text.split(byte: ":").suffix(1).joined()
   }

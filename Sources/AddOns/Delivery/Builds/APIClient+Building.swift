@@ -23,7 +23,7 @@ extension APIClient {
   ) async throws -> BuildResult {
     _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(spec.repository)")
     let job = try await startBuild(of: spec, in: namespace, progress: progress)
-    let run: StepJobState?
+    let run: BuildStepJobState?
     do {
       run = try await followStepJob(job, report: progress) { pod, container in
         guard container == "receive" else { return }
@@ -45,7 +45,9 @@ extension APIClient {
   /// Reads the ConfigMap of `BuildToolsImage`. Throws if the add-on `pipelines` is not enabled.
   public func fetchBuildToolsImage() async throws -> BuildToolsImage {
     do {
-      if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) {
+      if let found = try await get(BuildToolsImage.objectReference.path).flatMap(
+        BuildToolsImage.init)
+      {
         return found
       }
     } catch {
@@ -63,7 +65,7 @@ extension APIClient {
     let toolbox = try await fetchBuildToolsImage()
     var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
-    var step = StepJob(
+    var step = BuildStepJob(
       "build",
       containers: [toolbox.receiver, toolbox.builderContainer(of: sent, namespace: namespace)])
     step.timeoutSeconds = 3600

@@ -4,7 +4,7 @@ public import KubeClient
 public import KubeClientCore
 
 extension APIClient {
-  /// Reports the log of a `StepJob` line by line, and any reason why it is waiting, until the Job
+  /// Reports the log of a `BuildStepJob` line by line, and any reason why it is waiting, until the Job
   /// finishes.
   ///
   /// `prepare` is called with the pod's path and a container's name before that container's log is
@@ -13,7 +13,7 @@ extension APIClient {
   public func followStepJob(
     _ job: APIObjectReference, report: (String) -> Void,
     prepare: (_ pod: String, _ container: String) async throws -> Void = { _, _ in }
-  ) async throws -> StepJobState? {
+  ) async throws -> BuildStepJobState? {
     let pods = APIObjectReference("v1", "Pod", namespace: job.namespace, name: "").collectionPath
     let events = APIObjectReference("v1", "Event", namespace: job.namespace, name: "")
       .collectionPath
@@ -25,7 +25,7 @@ extension APIClient {
     var reported: Set<String> = []
     for try await objects in watchSnapshots(of: paths) {
       guard let found = objects[0].first else { return nil }
-      let run = StepJobState(job: found, pods: objects[1])
+      let run = BuildStepJobState(job: found, pods: objects[1])
       let pod = "\(pods)/\(run.podName ?? "")"
       for container in run.startedContainers where reported.insert(pod + container).inserted {
         try await prepare(pod, container)

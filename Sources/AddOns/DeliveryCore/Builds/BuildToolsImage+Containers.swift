@@ -10,7 +10,7 @@ extension BuildToolsImage {
   /// `$RESULT`.
   public func scriptContainer(
     _ name: String, script: String, variables: [String: String] = [:],
-    volumes: [StepJob.Volume] = []
+    volumes: [BuildStepJob.Volume] = []
   ) -> JSONValue {
     var variables = variables
     variables["RESULT"] = "/dev/termination-log"
@@ -34,7 +34,7 @@ extension BuildToolsImage {
     -> JSONValue
   {
     let variables = ["KEELSON": program ?? "", "REGISTRIES": registries]
-    let context = "--context=\(StepJob.sourceDirectory)/\(directory)"
+    let context = "--context=\(BuildStepJob.sourceDirectory)/\(directory)"
     let flags = spec.builderFlags(namespace: namespace) + [context]
     let builder = scriptContainer(
       "build", script: Self.buildScript, variables: variables,

@@ -18,7 +18,7 @@ public struct BuildToolsImage: Hashable, Sendable {
     "the pipelines add-on is out of date; run: keelson addon enable pipelines"
 
   public static let namespace = "keelson-pipelines"
-  public static let address = APIObjectReference(
+  public static let objectReference = APIObjectReference(
     "v1", "ConfigMap", namespace: namespace, name: "toolbox")
   /// The host name of the Service through which Jobs reach the registry.
   public static let gateway = "gateway.\(namespace).svc"
@@ -67,7 +67,7 @@ public struct BuildToolsImage: Hashable, Sendable {
   }
 
   public var configMap: JSONValue {
-    Self.address.makeObject([
+    Self.objectReference.makeObject([
       "data": [
         "format": "1", "image": .string(image), "nodes": .string(nodes.joined(separator: ",")),
         "mirror": .optionalString(mirror), "program": .optionalString(program),

@@ -8,7 +8,7 @@ public import ReconcilerKit
 /// Watches each pipeline's repository, and moves its releases through their stages.
 public struct PipelineController: Controller, Sendable {
   public let collections: [WatchedCollection] = [
-    Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,
+    Pipeline.collection, Release.collection, .buildToolsConfigMaps, .jobs, .pods, .deployments,
     .rollouts.optional, .caches, .accounts, .namespaces,
   ]
   /// The reasons why the API server rejected the last writes, by work key and object path.
@@ -53,14 +53,15 @@ public struct PipelineController: Controller, Sendable {
       let remaining = (rejections[key] ?? [:]).filter { step.plans[$0.key] != nil }
       rejections[key] = remaining.isEmpty ? nil : remaining
     }
-    let published = cache.object(of: .toolboxes, named: BuildToolsImage.address.name)
+    let published = cache.object(
+      of: .buildToolsConfigMaps, named: BuildToolsImage.objectReference.name)
     guard case .key(.object(let objectKey)) = key, let stored = cache.view[objectKey],
       !stored.meta.isBeingDeleted, let toolbox = published.flatMap(BuildToolsImage.init)
     else { return step }
     let object = JSONValue.object(stored.json)
     if objectKey.kind == Pipeline.collection.storeKind {
       let view = PipelineSnapshot(
-        pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
+        pipeline: Pipeline(object), buildToolsImage: toolbox, cache: cache, now: now)
       planWrites(view, rejections: rejections[key] ?? [:], into: &step)
     } else if object.at("status").isNull {
       var orphan = Release(object)
@@ -68,7 +69,7 @@ public struct PipelineController: Controller, Sendable {
         of: Pipeline.collection, named: orphan.pipelineName, in: objectKey.namespace)
       guard pipeline?.isBeingDeleted != false else { return step }
       orphan.status.message = "Pipeline \(orphan.pipelineName) not found in this namespace"
-      step.plans[orphan.address.path] = orphan.statusWrites
+      step.plans[orphan.objectReference.path] = orphan.statusWrites
     }
     return step
   }
@@ -81,16 +82,17 @@ public struct PipelineController: Controller, Sendable {
       among: view.cache.objects(of: Release.collection, in: pipeline.namespace))
     let queue = ReleaseQueue(releases, keeping: Int(pipeline.spec["historyLimit"]?.int64 ?? .max))
     for (index, release) in releases.enumerated() where !release.object.isBeingDeleted {
-      let subject = release.address.path
+      let subject = release.objectReference.path
       let plan = ReleasePlan(
         release, decision: queue.decision(at: index), rejection: rejections[subject], in: view)
       step.plans[subject] = plan.writes
     }
     if view.cacheClaim == nil {
-      step.plans["cache"] = [view.toolbox.cacheCreationWrite(in: pipeline.namespace)]
+      step.plans["cache"] = [view.buildToolsImage.cacheCreationWrite(in: pipeline.namespace)]
     }
-    let plan = PipelinePlan(view, releases: releases, rejection: rejections[pipeline.address.path])
-    step.plans[pipeline.address.path] = plan.writes
+    let plan = PipelinePlan(
+      view, releases: releases, rejection: rejections[pipeline.objectReference.path])
+    step.plans[pipeline.objectReference.path] = plan.writes
     if let time = plan.wakeTime { step.requeue(at: time) }
   }
 }

@@ -10,9 +10,9 @@ import KubeClientCore
 struct PipelinePlan {
   private(set) var writes: [APIWrite] = []
   private(set) var wakeTime: WallTime?
-  private let view: PipelineSnapshot
+  private let snapshot: PipelineSnapshot
   private let releases: [Release]
-  private var watch: GitPollingStatus
+  private var pollingStatus: GitPollingStatus
 
   /// The part of the status that persists from one Job that polls the repository to the next.
   private struct GitPollingStatus {
@@ -25,47 +25,49 @@ struct PipelinePlan {
   /// The minimum interval between the starts of polling Jobs that fail in a row.
   private static let retryMilliseconds: Int64 = 10_000
 
-  private var pipeline: Pipeline { view.pipeline }
-  private var watcherName: String { pipeline.object.jobName(for: "watch-\(watch.round)") }
+  private var pipeline: Pipeline { snapshot.pipeline }
+  private var pollingJobName: String {
+    pipeline.object.jobName(for: "watch-\(pollingStatus.round)")
+  }
 
   init(_ view: PipelineSnapshot, releases: [Release], rejection: String?) {
     let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
-    self.view = view
+    self.snapshot = view
     self.releases = releases
-    watch = GitPollingStatus(
+    pollingStatus = GitPollingStatus(
       round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
       failure: stored["failure"]?.string)
     var blocker = rejection
     if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
       startNextPollingRound(failure: nil)
-    } else if let run = view.jobState(ofJob: watcherName) {
+    } else if let run = view.jobState(ofJob: pollingJobName) {
       handlePollingJobOutcome(run)
       if case .running(let text?) = run.outcome { blocker = text }
     }
-    let status = pipelineStatus(problem: blocker ?? watch.failure)
+    let status = pipelineStatus(problem: blocker ?? pollingStatus.failure)
     if status != object.at("status") {
-      writes.append(.replaceStatus(pipeline.address, status, observed: object))
+      writes.append(.replaceStatus(pipeline.objectReference, status, observed: object))
     }
     replacePollingJobs()
   }
 
-  private mutating func handlePollingJobOutcome(_ run: StepJobState) {
+  private mutating func handlePollingJobOutcome(_ run: BuildStepJobState) {
     switch run.outcome {
     case .running: break
     case .succeeded:
       let (commit, newest) = (run.terminationMessage(of: "watch"), releases.last)
       // Skip a commit that already has a release. A webhook may have created the release, or an
       // earlier reconciliation may have been interrupted after creating it.
-      if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
+      if ![pollingStatus.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
         writes.append(pipeline.releaseCreationWrite(of: commit, after: releases))
       }
-      watch.commit = commit
+      pollingStatus.commit = commit
       startNextPollingRound(failure: nil)
     case .failed(let reason, let lastLines):
       let failure = (lastLines ?? reason).split(byte: "\n").joined(separator: " ")
-      if watch.failure == nil {
-        writes.append(view.eventWrite("WatchFailed", failure, isWarning: true))
-      } else if view.now < retryTime {
+      if pollingStatus.failure == nil {
+        writes.append(snapshot.eventWrite("WatchFailed", failure, isWarning: true))
+      } else if snapshot.now < retryTime {
         wakeTime = retryTime
         return
       }
@@ -74,31 +76,31 @@ struct PipelinePlan {
   }
 
   private var retryTime: WallTime {
-    let watcher = view.object(of: .jobs, named: watcherName)
+    let watcher = snapshot.object(of: .jobs, named: pollingJobName)
     let createdAt = watcher?.at("metadata", "creationTimestamp").time?.milliseconds ?? 0
     return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
   private mutating func startNextPollingRound(failure: String?) {
-    watch.round += 1
-    watch.failure = failure
+    pollingStatus.round += 1
+    pollingStatus.failure = failure
   }
 
   private mutating func replacePollingJobs() {
-    let watchers = view.cache.objects(of: .jobs, in: pipeline.namespace)
-      .filter { $0.label(PipelineJobs.watcherLabel) == pipeline.name }
+    let watchers = snapshot.cache.objects(of: .jobs, in: pipeline.namespace)
+      .filter { $0.label(PipelineJobs.pollingJobLabel) == pipeline.name }
       .compactMap(APIObjectReference.init(of:))
-    writes += watchers.filter { $0.name != watcherName }.map(APIWrite.delete)
-    guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
+    writes += watchers.filter { $0.name != pollingJobName }.map(APIWrite.delete)
+    guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == pollingJobName }) else {
       return
     }
     // Normally the watcher exits at its first failure, so that the failure is reported immediately.
     // The watcher after a failure retries errors, and exits as soon as it reads any commit.
     let job =
-      watch.failure == nil
-      ? view.jobs.gitPollingJob(known: watch.commit, tries: 1)
-      : view.jobs.gitPollingJob(known: nil, tries: 10)
-    writes.append(view.jobCreationWrite(job, named: watcherName, owner: pipeline.object))
+      pollingStatus.failure == nil
+      ? snapshot.jobs.gitPollingJob(known: pollingStatus.commit, tries: 1)
+      : snapshot.jobs.gitPollingJob(known: nil, tries: 10)
+    writes.append(snapshot.jobCreationWrite(job, named: pollingJobName, owner: pipeline.object))
   }
 
   /// Returns the pipeline's status, which mirrors that of the newest started release.
@@ -110,8 +112,8 @@ struct PipelinePlan {
       "release": .optionalString(shown?.name), "message": .optionalString(message),
       "lastNumber": .integer(pipeline.highestReleaseNumber(of: releases)),
       "watch": [
-        "round": .integer(watch.round), "commit": .optionalString(watch.commit),
-        "failure": .optionalString(watch.failure),
+        "round": .integer(pollingStatus.round), "commit": .optionalString(pollingStatus.commit),
+        "failure": .optionalString(pollingStatus.failure),
       ],
     ])
   }

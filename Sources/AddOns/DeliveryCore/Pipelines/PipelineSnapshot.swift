@@ -6,27 +6,27 @@ import KubeClientCore
 /// One pipeline and its related objects, at the time of a reconciliation.
 struct PipelineSnapshot {
   let pipeline: Pipeline
-  let toolbox: BuildToolsImage
+  let buildToolsImage: BuildToolsImage
   let cache: ControllerCache
   let now: WallTime
 
-  var jobs: PipelineJobs { PipelineJobs(pipeline: pipeline, toolbox: toolbox) }
+  var jobs: PipelineJobs { PipelineJobs(pipeline: pipeline, buildToolsImage: buildToolsImage) }
 
   func object(of collection: WatchedCollection, named name: String) -> JSONValue? {
     cache.object(of: collection, named: name, in: pipeline.namespace)
   }
 
-  func jobState(ofJob name: String, in namespace: String? = nil) -> StepJobState? {
+  func jobState(ofJob name: String, in namespace: String? = nil) -> BuildStepJobState? {
     cache.object(of: .jobs, named: name, in: namespace ?? pipeline.namespace).map {
-      StepJobState(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))
+      BuildStepJobState(job: $0, pods: cache.objects(of: .pods, in: $0.namespace))
     }
   }
 
   var cacheClaim: JSONValue? {
-    object(of: .caches, named: toolbox.cacheClaim(in: pipeline.namespace).name)
+    object(of: .caches, named: buildToolsImage.cacheClaim(in: pipeline.namespace).name)
   }
 
-  func buildJob(_ release: Release) -> StepJob {
+  func buildJob(_ release: Release) -> BuildStepJob {
     var job = jobs.buildJob(release)
     job.cacheClaim = cacheClaim.flatMap { $0.isBeingDeleted ? nil : $0.name }
     job.buildSecret = pipeline.spec.at("build", "secretName").string
@@ -35,10 +35,10 @@ struct PipelineSnapshot {
     return job
   }
 
-  func jobCreationWrite(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
+  func jobCreationWrite(_ job: BuildStepJob, named name: String, owner: JSONValue) -> APIWrite {
     .create(
-      WatchedCollection.jobs.address(of: name, in: pipeline.namespace),
-      job.jobFields(with: toolbox).merging(owner.ownerMetadata))
+      WatchedCollection.jobs.objectReference(of: name, in: pipeline.namespace),
+      job.jobFields(with: buildToolsImage).merging(owner.ownerMetadata))
   }
 
   /// Returns an Event about the pipeline. All Events refer to it, so that `kubectl describe` shows
@@ -50,7 +50,7 @@ struct PipelineSnapshot {
 }
 
 extension WatchedCollection {
-  static let toolboxes = Self("v1", "ConfigMap", namespace: BuildToolsImage.namespace)
+  static let buildToolsConfigMaps = Self("v1", "ConfigMap", namespace: BuildToolsImage.namespace)
   static let jobs = Self("batch/v1", "Job", label: BuildToolsImage.label)
   // These collections are optional, because after an upgrade the add-on cannot access them until it
   // is enabled again.

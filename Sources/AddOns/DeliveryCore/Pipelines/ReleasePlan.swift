@@ -10,7 +10,7 @@ import KubeClientCore
 struct ReleasePlan {
   private(set) var writes: [APIWrite] = []
   private var release: Release
-  private let view: PipelineSnapshot
+  private let snapshot: PipelineSnapshot
   /// The reason why the API server rejected this release's last writes.
   private let rejection: String?
 
@@ -19,10 +19,10 @@ struct ReleasePlan {
     in view: PipelineSnapshot
   ) {
     release = stored
-    self.view = view
+    self.snapshot = view
     self.rejection = rejection
     switch decision {
-    case .expired: writes = [.delete(stored.address)]
+    case .expired: writes = [.delete(stored.objectReference)]
     case .waiting(let other): release.status.message = "waiting for \(other), an earlier release"
     case .superseded(let other): supersede(by: other)
     case .proceed: if stored.status.phase.isFinal { sendNotification() } else { reconcileStages() }
@@ -38,7 +38,7 @@ struct ReleasePlan {
   // MARK: - Stages
 
   private mutating func reconcileStages() {
-    let stages = view.pipeline.stages
+    let stages = snapshot.pipeline.stages
     release.status.stages = stages.map { release.status[$0] }
     guard let index = release.status.stages.firstIndex(where: { $0.phase != .succeeded }) else {
       let verb = stages.last == .deploy ? "deployed" : "delivered"
@@ -46,7 +46,7 @@ struct ReleasePlan {
     }
     let stage = stages[index]
     var record = release.status.stages[index]
-    record.startTime = record.startTime ?? view.now
+    record.startTime = record.startTime ?? snapshot.now
     switch runStage(on: stage, record: &record) {
     case .running(let blocker):
       record.phase = stage == .approve ? .awaitingApproval : .running
@@ -60,19 +60,20 @@ struct ReleasePlan {
       release.status.lastLines = lastLines
       finishRelease(.failed, "\(stage.name) failed: \(reason)")
     }
-    if record.phase.isFinal { record.endTime = view.now }
+    if record.phase.isFinal { record.endTime = snapshot.now }
     release.status.stages[index] = record
   }
 
-  private mutating func runStage(on stage: Pipeline.Stage, record: inout StageRecord) -> StepOutcome
+  private mutating func runStage(on stage: Pipeline.Stage, record: inout ReleaseStageStatus)
+    -> StepOutcome
   {
-    let job: StepJob
+    let job: BuildStepJob
     switch stage {
-    case .build: job = view.buildJob(release)
-    case .test(let test): job = view.jobs.testJob(test, of: release)
-    case .deliver: job = view.jobs.imageTaggingJob(release)
+    case .build: job = snapshot.buildJob(release)
+    case .test(let test): job = snapshot.jobs.testJob(test, of: release)
+    case .deliver: job = snapshot.jobs.imageTaggingJob(release)
     case .approve:
-      let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
+      let command = "keelson pipeline approve \(release.name) -n \(snapshot.pipeline.namespace)"
       return release.isApproved
         ? .succeeded : .running(waitingFor: "waiting for approval; run: \(command)")
     // Store the stage as running before deploying, because older releases become superseded only
@@ -81,38 +82,40 @@ struct ReleasePlan {
     }
     let name = release.object.jobName(for: stage.name)
     record.job = name
-    if case .test = stage, view.pipeline.testNamespace != view.pipeline.namespace {
-      record.job = "\(view.pipeline.testNamespace)/\(name)"
-      return run(test: job, named: name, in: view.pipeline.testNamespace)
+    if case .test = stage, snapshot.pipeline.testNamespace != snapshot.pipeline.namespace {
+      record.job = "\(snapshot.pipeline.testNamespace)/\(name)"
+      return run(test: job, named: name, in: snapshot.pipeline.testNamespace)
     }
-    if stage == .build, let run = view.jobState(ofJob: name) {
+    if stage == .build, let run = snapshot.jobState(ofJob: name) {
       release.status.commit = run.terminationMessage(of: "fetch").flatMap(GitCommit.init(log:))
       release.status.image = run.terminationMessage(of: "build").map { BuildResult($0).image }
     }
     return ensureJob(job, named: name)
   }
 
-  private mutating func ensureJob(_ job: StepJob, named name: String) -> StepOutcome {
-    view.jobState(ofJob: name)?.outcome
-      ?? submitWrite(view.jobCreationWrite(job, named: name, owner: release.object))
+  private mutating func ensureJob(_ job: BuildStepJob, named name: String) -> StepOutcome {
+    snapshot.jobState(ofJob: name)?.outcome
+      ?? submitWrite(snapshot.jobCreationWrite(job, named: name, owner: release.object))
   }
 
-  private mutating func run(test job: StepJob, named name: String, in namespace: String)
+  private mutating func run(test job: BuildStepJob, named name: String, in namespace: String)
     -> StepOutcome
   {
     // The test namespace must opt in. Otherwise the author of a pipeline could read the Secrets of
     // any namespace.
-    guard view.cache.allowedPipelineNamespace(in: namespace) == view.pipeline.namespace else {
+    guard snapshot.cache.allowedPipelineNamespace(in: namespace) == snapshot.pipeline.namespace
+    else {
       return .failed(
         reason: "the namespace \(namespace) must exist and have the annotation "
-          + "\(Pipeline.testsAnnotation)=\(view.pipeline.namespace)")
+          + "\(Pipeline.testsAnnotation)=\(snapshot.pipeline.namespace)")
     }
     // An object cannot have an owner in another namespace, so the Job expires instead.
-    let fields = job.jobFields(with: view.toolbox).merging([
+    let fields = job.jobFields(with: snapshot.buildToolsImage).merging([
       "spec": ["ttlSecondsAfterFinished": 86_400]
     ])
-    return view.jobState(ofJob: name, in: namespace)?.outcome
-      ?? submitWrite(.create(WatchedCollection.jobs.address(of: name, in: namespace), fields))
+    return snapshot.jobState(ofJob: name, in: namespace)?.outcome
+      ?? submitWrite(
+        .create(WatchedCollection.jobs.objectReference(of: name, in: namespace), fields))
   }
 
   private mutating func submitWrite(_ write: APIWrite) -> StepOutcome {
@@ -122,15 +125,16 @@ struct ReleasePlan {
   }
 
   private mutating func deploy() -> StepOutcome {
-    let target = view.pipeline.spec.at("deploy")
+    let target = snapshot.pipeline.spec.at("deploy")
     let collection: WatchedCollection =
       target["kind"] == "Rollout" ? .rollouts.optional : .deployments
-    let address = collection.address(of: target["name"]?.string ?? "", in: view.pipeline.namespace)
-    guard let object = view.object(of: collection, named: address.name) else {
+    let address = collection.objectReference(
+      of: target["name"]?.string ?? "", in: snapshot.pipeline.namespace)
+    guard let object = snapshot.object(of: collection, named: address.name) else {
       return .running(waitingFor: "waiting for \(address) to be created")
     }
     let workload = DeployTarget(
-      object, rollout: view.object(of: .rollouts.optional, named: address.name))
+      object, rollout: snapshot.object(of: .rollouts.optional, named: address.name))
     if let kind = workload.primaryKind {
       return .failed(reason: "\(address) is managed by a \(kind); set deploy.kind to \(kind)")
     }
@@ -154,7 +158,7 @@ struct ReleasePlan {
     let open = release.status.stages.firstIndex { $0.startTime != nil && $0.endTime == nil }
     if let open {
       release.status.stages[open].phase = .superseded
-      release.status.stages[open].endTime = view.now
+      release.status.stages[open].endTime = snapshot.now
     }
     finishRelease(.superseded, "superseded by \(successor)")
   }
@@ -162,7 +166,7 @@ struct ReleasePlan {
   private mutating func finishRelease(_ phase: ReleasePhase, _ message: String) {
     release.status.phase = phase
     release.status.message = message
-    if view.pipeline.spec.at("notify", "phases").elements.contains(.string(phase.rawValue)) {
+    if snapshot.pipeline.spec.at("notify", "phases").elements.contains(.string(phase.rawValue)) {
       release.status.notification = .running
     }
   }
@@ -170,14 +174,14 @@ struct ReleasePlan {
   private mutating func sendNotification() {
     guard release.status.notification == .running else { return }
     switch ensureJob(
-      view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify"))
+      snapshot.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify"))
     {
     case .running: break
     case .succeeded: release.status.notification = .succeeded
     case .failed(let reason, let lastLines):
       release.status.notification = .failed
       let message = "\(release.name): \(lastLines ?? reason)"
-      writes.append(view.eventWrite("WebhookFailed", message, isWarning: true))
+      writes.append(snapshot.eventWrite("WebhookFailed", message, isWarning: true))
     }
   }
 }

@@ -61,7 +61,7 @@ public struct ComposeUpOperation: Sendable {
   public mutating func run() async throws {
     for service in project.services { try await validateWithDryRun(service) }
     translation = try await projectClient.mountImageVolumes(
-      ImageVolumes(translation, in: inventory, recreates: recreates))
+      ImageSettingsResolver(translation, in: inventory, recreates: recreates))
     try checkHealthDependencies()
     if resizesVolumes { try await resizeVolumes() }
     let orphans = inventory.orphans(of: project)
@@ -72,7 +72,9 @@ public struct ComposeUpOperation: Sendable {
     let stale = inventory.staleObjects(for: translation, recreating: recreates)
     let unchanged = Set(
       project.services.filter { retainedFilesName(of: $0) != nil }.map(\.objectName))
-    rerun = workloads.map(\.address).filter { stale.contains($0) && unchanged.contains($0.name) }
+    rerun = workloads.map(\.objectReference).filter {
+      stale.contains($0) && unchanged.contains($0.name)
+    }
     try await projectClient.remove(
       stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
     for object in translation.supportingObjects { try await projectClient.apply(object) }
@@ -81,7 +83,7 @@ public struct ComposeUpOperation: Sendable {
     try await startInOrder()
     try await projectClient.restartDependents(since: workloads)
     if translation.hasUnlimitedVolumes { try await reportSizeLimits() }
-    let names = project.services.map(\.objectName) + untouched.map(\.address.name)
+    let names = project.services.map(\.objectName) + untouched.map(\.objectReference.name)
     if awaitsHealth { try await projectClient.awaitHealth(of: projectClient.workloads(names)) }
   }
 
@@ -105,7 +107,7 @@ public struct ComposeUpOperation: Sendable {
       else { continue }
       if desired > request {
         try await projectClient.client.patch(
-          claim.address.path, merging: ["spec": claim.at("spec")])
+          claim.objectReference.path, merging: ["spec": claim.at("spec")])
         projectClient.report(
           "requested \(desired) for volume \(claim.name); see `kubectl get pvc -n \(projectClient.name)`"
         )
@@ -121,7 +123,7 @@ public struct ComposeUpOperation: Sendable {
   /// on a volume that was requested without a limit.
   private func reportSizeLimits() async throws {
     for claim in translation.claims where !inventory.containsObject(claim) {
-      let stored = try await projectClient.client.get(claim.address.path)
+      let stored = try await projectClient.client.get(claim.objectReference.path)
       guard let name = stored?.at("spec", "volumeName").string else { continue }
       let address = APIObjectReference("v1", "PersistentVolume", name: name)
       let volume = try await projectClient.listIfPermitted(address.watchPath).first
@@ -151,7 +153,7 @@ public struct ComposeUpOperation: Sendable {
   /// Validates a service with a dry run, before any running workload is changed.
   private func validateWithDryRun(_ service: Service) async throws(ComposeFinding) {
     let desired = translation.workload(of: service)
-    let exists = workloads.contains { $0.address == desired.address }
+    let exists = workloads.contains { $0.objectReference == desired.objectReference }
     if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
       throw service.field.error(reason)
     }
@@ -199,10 +201,10 @@ public struct ComposeUpOperation: Sendable {
         projectClient.report("warning: \(finding)")
       }
     }
-    let existing = workloads.first { $0.address.name == service.objectName }
+    let existing = workloads.first { $0.objectReference.name == service.objectName }
     let name = retainedFilesName(of: service) ?? Hex.zeroPadded(Machine.randomUInt64())
     let desired = translation.workloadWithExecAndStopSettings(of: service, filesName: name)
-    if let existing, rerun.contains(existing.address) {
+    if let existing, rerun.contains(existing.objectReference) {
       try await projectClient.removeKeepingFiles(existing)
     } else if let existing, retainedFilesName(of: service) != nil,
       existing.inPlaceUpdateWrite(to: desired) == nil
@@ -220,7 +222,7 @@ public struct ComposeUpOperation: Sendable {
       warn(aboutReplicasOf: existing, as: service)
     }
     try await waitFor(.started, of: service)
-    if let existing { try await projectClient.removeHelperPod(existing.placeholderAddress) }
+    if let existing { try await projectClient.removeHelperPod(existing.placeholderReference) }
   }
 
   private func warn(aboutReplicasOf existing: ServiceWorkload, as service: Service) {
@@ -229,14 +231,14 @@ public struct ComposeUpOperation: Sendable {
         "warning: scaling down can remove any replica of \(service.name); "
           + "to recover its files outside of volumes, scale up to \(existing.replicas) again")
     }
-    guard !rerun.contains(existing.address) else { return }
+    guard !rerun.contains(existing.objectReference) else { return }
     do { try existing.checkNoExitedReplica() } catch { projectClient.report("warning: \(error)") }
   }
 
   /// Returns the name under which the node stores the files of the service's existing containers,
   /// or nil if the containers will be recreated.
   private func retainedFilesName(of service: Service) -> String? {
-    let existing = workloads.first { !recreates && $0.address.name == service.objectName }
+    let existing = workloads.first { !recreates && $0.objectReference.name == service.objectName }
     return existing?.retainedFilesName(keptFor: service, in: translation)
   }
 
@@ -266,7 +268,7 @@ public struct ComposeUpOperation: Sendable {
     }
     for volume in mounts.compactMap(\.volume) {
       let mark: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
-      try await projectClient.client.patch(inventory.claimAddress(of: volume).path, merging: mark)
+      try await projectClient.client.patch(inventory.claimReference(of: volume).path, merging: mark)
     }
   }
 }

@@ -16,7 +16,8 @@ extension ProjectClient {
     // Use a different name, because the object's own name may be in use.
     let dryRunObject = object.merging(["metadata": ["name": "compose-trial"]])
     do {
-      try await client.create(dryRunObject, in: dryRunObject.address.collectionPath + "?dryRun=All")
+      try await client.create(
+        dryRunObject, in: dryRunObject.objectReference.collectionPath + "?dryRun=All")
       return nil
     } catch {
       if isReplacement, error.isQuotaFull { return nil }
@@ -29,7 +30,7 @@ extension ProjectClient {
     let deadline = Machine.now() + Self.quotaDelayMax
     while true {
       do throws(APIFailure) {
-        try await client.create(object, in: object.address.collectionPath)
+        try await client.create(object, in: object.objectReference.collectionPath)
         return
       } catch {
         guard error.exceedsQuota, Machine.now() < deadline else { throw error }
@@ -43,7 +44,7 @@ extension ProjectClient {
   func createHelperPod(_ pod: JSONValue, waitsForQuota: Bool) async throws {
     func create(_ pod: JSONValue) async throws {
       if waitsForQuota { return try await createWaitingForQuota(pod) }
-      try await client.create(pod, in: pod.address.collectionPath)
+      try await client.create(pod, in: pod.objectReference.collectionPath)
     }
     do {
       try await create(pod)

@@ -24,7 +24,7 @@ extension ProjectClient {
     prepare: () async throws -> Void
   ) async throws -> Project {
     var images = BuiltImages(
-      stored: try await client.get(BuiltImages.configMapAddress(in: name).path))
+      stored: try await client.get(BuiltImages.configMapReference(in: name).path))
     var done: Set<ComposeBuildSettings> = []
     for service in project.services where policy != .never {
       guard let build = service.build, !done.contains(build),

@@ -19,7 +19,7 @@ extension ProjectClient {
     } catch let failure as APIFailure {
       throw workload.fileLossError(if: "started", failure)
     }
-    try await remove([workload.address])
+    try await remove([workload.objectReference])
   }
 
   /// Creates the placeholder pod that preserves a running service's files. Does nothing if a quota
@@ -66,13 +66,13 @@ extension ProjectClient {
   /// Updates the existing placeholder pod, and returns false if a new one must be created. An
   /// existing placeholder that refers to other files is deleted.
   private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
-    guard let found = try await client.get(pod.address.path) else { return false }
+    guard let found = try await client.get(pod.objectReference.path) else { return false }
     guard found.isPlaceholder(like: pod) else {
-      try await removeHelperPod(pod.address)
+      try await removeHelperPod(pod.objectReference)
       return false
     }
     if found.merging(["metadata": pod.at("metadata")]) != found {
-      try await client.patch(pod.address.path, merging: ["metadata": pod.at("metadata")])
+      try await client.patch(pod.objectReference.path, merging: ["metadata": pod.at("metadata")])
     }
     return true
   }

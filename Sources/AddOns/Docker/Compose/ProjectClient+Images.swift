@@ -6,7 +6,7 @@ import Linux
 
 extension ProjectClient {
   /// Inspects the images in parallel, and returns the project's objects with the images' volumes.
-  func mountImageVolumes(_ volumes: ImageVolumes) async throws -> ProjectTranslation {
+  func mountImageVolumes(_ volumes: ImageSettingsResolver) async throws -> ProjectTranslation {
     let inspected = try await withThrowingTaskGroup(of: (String, InspectedImageSettings?).self) {
       group in
       for service in try volumes.servicesToInspect() {
@@ -28,7 +28,7 @@ extension ProjectClient {
     async throws
   {
     let inventory = try await inventory()
-    let images = ImageVolumes(translation, in: inventory, recreates: false)
+    let images = ImageSettingsResolver(translation, in: inventory, recreates: false)
     let services = translation.project.services
     let built = services.filter {
       $0.build.map { $0.inlineDockerfile != nil || Files.exists($0.dockerfilePath) } == true
@@ -45,7 +45,7 @@ extension ProjectClient {
           throw users[0].field.error("cannot pull the image")
         }
         for workload in inventory.workloads
-        where users.contains(where: { $0.objectName == workload.address.name }) {
+        where users.contains(where: { $0.objectName == workload.objectReference.name }) {
           if let write = workload.markOutdatedWrite(pulled: report.id) {
             try await client.perform(write)
           }
@@ -68,7 +68,7 @@ extension ProjectClient {
     }
     do {
       // An interrupted command may have left this pod.
-      try await removeHelperPod(pod.address)
+      try await removeHelperPod(pod.objectReference)
       try await createHelperPod(pod, waitsForQuota: true)
     } catch let failure as APIFailure where failure.status == 403 {
       warnOfUnreadableVolumes("\(failure)")

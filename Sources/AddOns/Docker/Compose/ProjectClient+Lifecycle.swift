@@ -9,12 +9,12 @@ extension ProjectClient {
   /// Waits until a pod has finished or cannot start, deletes it, and returns its last state.
   func awaitAndRemoveHelperPod(_ pod: JSONValue) async throws -> JSONValue {
     var latest = pod
-    _ = try await client.wait(for: pod.address.watchPath, within: timeout) { pods in
+    _ = try await client.wait(for: pod.objectReference.watchPath, within: timeout) { pods in
       latest = pods.first ?? pod
       let container = Container(pod: latest)
       return container.isStuck || container.isFinished
     }
-    try await remove([pod.address])
+    try await remove([pod.objectReference])
     return latest
   }
 
@@ -47,7 +47,7 @@ extension ProjectClient {
     async throws
   {
     for other in all {
-      guard let condition = workload.dependencies[other.address.name], condition != .started
+      guard let condition = workload.dependencies[other.objectReference.name], condition != .started
       else { continue }
       try await waitFor(ServiceWaitCondition(condition, of: other), at: other.name)
     }
@@ -68,7 +68,7 @@ extension ProjectClient {
     for group in ServiceWorkload.groupedByStartOrder(workloads) {
       // Read the workloads again, because restarting an earlier group can stop containers of this
       // group.
-      try await applyInParallel(self.workloads(group.map(\.address.name))) { workload in
+      try await applyInParallel(self.workloads(group.map(\.objectReference.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
         }
@@ -112,7 +112,7 @@ extension ProjectClient {
       try await client.perform(workload.startWrite)
     }
     try await waitFor(ServiceWaitCondition(.started, of: workload), at: workload.name)
-    try await removeHelperPod(workload.placeholderAddress)
+    try await removeHelperPod(workload.placeholderReference)
   }
 
   /// Makes the nodes stop the containers without restarting them, and returns their final states.
@@ -154,7 +154,7 @@ extension ProjectClient {
     for workload: ServiceWorkload, toBe state: String, until condition: (Container) -> Bool
   ) async throws -> [Container] {
     let pods = try await client.wait(
-      for: listPath("pods", of: [workload.address.name]), within: timeout
+      for: listPath("pods", of: [workload.objectReference.name]), within: timeout
     ) { $0.map(Container.init).allSatisfy(condition) }
     guard let pods else {
       throw ComposeFinding(

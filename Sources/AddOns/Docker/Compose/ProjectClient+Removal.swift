@@ -9,7 +9,8 @@ extension ProjectClient {
   public func removeServices(_ services: [String], withAnonymousVolumes: Bool = false) async throws
   {
     try await execute(
-      RemovalPlan(services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
+      ComposeDownPlan(
+        services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
@@ -19,16 +20,17 @@ extension ProjectClient {
     async throws
   {
     try await execute(
-      RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
+      ComposeDownPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans)
+    )
   }
 
-  private func execute(_ plan: RemovalPlan) async throws {
-    let removed = try await workloads().filter { plan.removals.contains($0.address) }
+  private func execute(_ plan: ComposeDownPlan) async throws {
+    let removed = try await workloads().filter { plan.removals.contains($0.objectReference) }
     // Stop services in reverse dependency order, so that an application shuts down before its
     // database.
     for group in ServiceWorkload.groupedByStartOrder(removed).reversed() {
       if graceSeconds != nil { try await stop(group, keepingFiles: false) }
-      try await remove(group.map(\.address))
+      try await remove(group.map(\.objectReference))
     }
     try await remove(plan.removals)
     for address in plan.removals { report("removed \(address)") }

@@ -48,7 +48,7 @@ public struct ProjectClient: Sendable {
   /// Returns the workloads with these object names, or all workloads if `names` is empty.
   public func workloads(_ names: [String] = []) async throws -> [ServiceWorkload] {
     try await inventory(of: ProjectInventory.workloadKinds + ["Pod"]).workloads.filter {
-      names.isEmpty || names.contains($0.address.name)
+      names.isEmpty || names.contains($0.objectReference.name)
     }
   }
 
@@ -92,7 +92,7 @@ public struct ProjectClient: Sendable {
 
   /// With `dryRun`, the server only validates the object.
   public func apply(_ object: JSONValue, dryRun: Bool = false) async throws(APIFailure) {
-    let write = APIWrite.apply(object.address, [:], manager: "keelson-compose")
+    let write = APIWrite.apply(object.objectReference, [:], manager: "keelson-compose")
     let response = try await client.send(
       "PATCH", write.path + (dryRun ? "&dryRun=All" : ""), contentType: write.contentType,
       body: Bytes(object.text()))
@@ -101,7 +101,7 @@ public struct ProjectClient: Sendable {
 
   /// Writes a workload without server-side apply, which would reject a port published twice.
   func createOrReplace(workload: JSONValue, over existing: ServiceWorkload?) async throws {
-    let address = workload.address
+    let address = workload.objectReference
     do {
       if try await client.get(address.path)?.object == nil {
         return try await createWaitingForQuota(workload)
@@ -121,7 +121,7 @@ public struct ProjectClient: Sendable {
 
 extension JSONValue {
   /// Every object of a `ProjectTranslation` has an address.
-  var address: APIObjectReference {
+  var objectReference: APIObjectReference {
     guard let address = APIObjectReference(of: self) else {
       preconditionFailure("a nameless object")
     }

@@ -8,7 +8,7 @@ extension SwarmSession {
   public func create(_ file: SwarmSecretOrConfig) async throws -> String {
     try await ensureNamespace(named: SwarmMetadata.defaultNamespace)
     do {
-      let stored = try await client.create(file.object, in: file.address.collectionPath)
+      let stored = try await client.create(file.object, in: file.objectReference.collectionPath)
       return SwarmSecretOrConfig(file.kind, object: stored).id
     } catch {
       guard error.status == 409 else { throw error }
@@ -24,7 +24,7 @@ extension SwarmSession {
   func store(_ file: SwarmSecretOrConfig) async throws -> SwarmSecretOrConfig {
     try await ensureNamespace(named: SwarmMetadata.defaultNamespace)
     let stored = try await client.apply(
-      file.object, at: file.address.path, manager: "keelson-stack")
+      file.object, at: file.objectReference.path, manager: "keelson-stack")
     return SwarmSecretOrConfig(file.kind, object: stored)
   }
 }

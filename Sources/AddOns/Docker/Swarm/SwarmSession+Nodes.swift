@@ -11,14 +11,14 @@ extension SwarmSession {
   ) async throws {
     try await client.perform(node.updateWrite(to: availability, adding: adding, removing: removing))
     if availability == .drain {
-      try await delete(tasks(of: services()).filter { $0.node == node.name }.map(\.address))
+      try await delete(tasks(of: services()).filter { $0.node == node.name }.map(\.objectReference))
     }
     try await repairRoutingMesh(in: fetchState())
   }
 
   public func remove(_ node: SwarmNode, isForced: Bool) async throws {
     guard isForced || !node.isReady else { throw SwarmError.nodeIsUp(node.name) }
-    try await delete([node.address])
+    try await delete([node.objectReference])
     if node.isReady {
       warn(
         "warning: node \(node.name) will register again because its node agent is running; "

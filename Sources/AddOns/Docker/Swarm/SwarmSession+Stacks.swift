@@ -17,7 +17,7 @@ extension SwarmSession {
     try await repairRoutingMesh(in: before)
     try await remove(orphans, in: before)
     for file in stack.files {
-      if !before.files.contains(where: { $0.address == file.address }) {
+      if !before.files.contains(where: { $0.objectReference == file.objectReference }) {
         output("Creating \(file.kind.rawValue) \(file.name)")
       }
       try state.put(try await store(file))

@@ -17,9 +17,9 @@ public final class MarathonServer: AddOnService {
   private let client: APIClient
   private let loop: EventLoop
   /// The queued changes. The first one is in progress.
-  private var changes: [(call: AddOnRequest, request: MarathonRequest)] = []
+  private var writeRequests: [(call: AddOnRequest, request: MarathonRequest)] = []
 
-  private static let changesMax = 256
+  private static let writeRequestsMax = 256
 
   /// Starts the controller. `defaultImage` fetches artifacts, and runs an app that names no image.
   public init(defaultImage: String, client: APIClient, loop: EventLoop, logger: Logger) {
@@ -65,11 +65,11 @@ public final class MarathonServer: AddOnService {
     case (_, "/ping"): call.respond(.ok, ["content-type": "text/plain"], body: "pong")
     case ("GET", "/v2/events"): events.subscribe(call, types: Set(query.values(of: "event_type")))
     case ("GET", _): call.respond(handle(request))
-    case _ where changes.count >= Self.changesMax:
+    case _ where writeRequests.count >= Self.writeRequestsMax:
       call.fail(.serviceUnavailable, "too many pending changes; try again")
     default:
-      changes.append((call, request))
-      if changes.count == 1 { startNextWriteRequest() }
+      writeRequests.append((call, request))
+      if writeRequests.count == 1 { startNextWriteRequest() }
     }
   }
 
@@ -80,7 +80,7 @@ public final class MarathonServer: AddOnService {
   /// Starts the first queued change. A conflict means that the cache was stale, so the request is
   /// retried a few times.
   private func startNextWriteRequest(retries: Int = 3) {
-    guard let request = changes.first?.request else { return }
+    guard let request = writeRequests.first?.request else { return }
     let (response, server) = (handle(request), LoopBound(self, on: loop))
     Task(executorPreference: loop) { [client] in
       do throws(APIFailure) {
@@ -106,7 +106,7 @@ public final class MarathonServer: AddOnService {
   }
 
   private func finishWriteRequest(with response: MarathonResponse) {
-    let call = changes.removeFirst().call
+    let call = writeRequests.removeFirst().call
     startNextWriteRequest()
     call.respond(response)
   }

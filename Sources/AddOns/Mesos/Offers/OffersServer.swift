@@ -10,7 +10,7 @@ public import Transport
 /// Serves the Mesos scheduler API on the event loop's thread, and does the I/O for `MesosMaster`.
 public final class OffersServer: AddOnService {
   private let controller: APIController<MesosMaster>
-  private var calls: [CallID: AddOnRequest] = [:]
+  private var requests: [CallID: AddOnRequest] = [:]
   private var lastCall: CallID = 0
 
   /// Starts watching the cluster immediately. A task that specifies no image runs in
@@ -37,9 +37,9 @@ public final class OffersServer: AddOnService {
     }
     if let (status, message) = call.request.rejection { return call.respond(status, text: message) }
     lastCall += 1
-    calls[lastCall] = call
+    requests[lastCall] = call
     call.onClose = { [self, id = lastCall] in
-      calls[id] = nil
+      requests[id] = nil
       controller.decisions.handleConnectionClosed(id, now: Machine.wallTime())
       controller.requestFullReconcile()
     }
@@ -54,13 +54,13 @@ public final class OffersServer: AddOnService {
     for effect in controller.decisions.takeEffects() {
       switch effect {
       case .respond(let id, let status, let message):
-        calls.removeValue(forKey: id)?.respond(status, text: message)
+        requests.removeValue(forKey: id)?.respond(status, text: message)
       case .beginStream(let id, let streamID):
-        calls[id]?.startStream([
+        requests[id]?.startStream([
           "content-type": "application/json", "mesos-stream-id": Bytes(streamID),
         ])
-      case .send(let id, let events): calls[id]?.send(RecordIO.encode(events))
-      case .endStream(let id): calls.removeValue(forKey: id)?.endResponse()
+      case .send(let id, let events): requests[id]?.send(RecordIO.encode(events))
+      case .endStream(let id): requests.removeValue(forKey: id)?.endResponse()
       }
     }
   }

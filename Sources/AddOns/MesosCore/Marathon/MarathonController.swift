@@ -16,28 +16,29 @@ public struct MarathonController: Controller {
   public let collections: [WatchedCollection] = [
     .history, .workloads, .services, .claims, .taskPods,
   ]
-  private var view: MarathonSnapshot
+  private var snapshot: MarathonSnapshot
   private var lastReport: MarathonJSONRenderer?
 
-  public init(defaultImage: String) { view = MarathonSnapshot(defaultImage: defaultImage) }
+  public init(defaultImage: String) { snapshot = MarathonSnapshot(defaultImage: defaultImage) }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ReconcileResult
   {
-    view.updateFromCache(cache)
-    return view.reconcile()
+    snapshot.updateFromCache(cache)
+    return snapshot.reconcile()
   }
 
   /// Handles an API request. `cache` must include the writes of all earlier responses.
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   ) -> MarathonResponse {
-    view.updateFromCache(cache)
-    if let corruption = view.corruption {
+    snapshot.updateFromCache(cache)
+    if let corruption = snapshot.corruption {
       return MarathonResponse(.serviceUnavailable, message: corruption)
     }
     do {
-      var response = try MarathonRequestHandler(request: request, view: view, now: now).handle()
+      var response = try MarathonRequestHandler(request: request, snapshot: snapshot, now: now)
+        .handle()
       if request.booleanParameter("dryRun") == true { response.writes = [] }
       return response
     } catch {
@@ -47,7 +48,7 @@ public struct MarathonController: Controller {
 
   /// Returns the events since the last call of this function.
   public mutating func takeEvents(now: WallTime) -> [MarathonEvent] {
-    let report = MarathonJSONRenderer(view: view, now: now)
+    let report = MarathonJSONRenderer(snapshot: snapshot, now: now)
     defer { lastReport = report }
     return lastReport.map(report.events) ?? []
   }

@@ -18,7 +18,7 @@ enum OfferLimits {
   /// The maximum duration of filters and failover timeouts: one year.
   static let secondsMax: Int64 = 365 * 86_400
 
-  static let offerMin = Resources(cpuMilli: 10, memoryBytes: 32 << 20)
+  static let offerMin = OfferResources(cpuMilli: 10, memoryBytes: 32 << 20)
   /// The maximum of externally supplied amounts, so that their sums cannot overflow.
   static let amountMax: Int64 = 1 << 45
   static let frameworksMax = 200

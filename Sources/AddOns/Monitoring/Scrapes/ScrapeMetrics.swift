@@ -18,7 +18,7 @@ struct ScrapeMetrics {
     outOfBounds = counter("sample_out_of_bounds_total", "Samples rejected as too old or too new.")
   }
 
-  func record(_ report: Scraper.Report) {
+  func record(_ report: Scraper.ScrapeReport) {
     if case .tooManySamples = report.failure { overLimit.increment() }
     outOfOrder.increment(by: UInt64(report.outOfOrderCount))
     outOfBounds.increment(by: UInt64(report.outOfBoundsCount))

@@ -9,7 +9,7 @@ extension JSONField {
 
   func milliseconds(atLeast least: Int64 = 0) throws(JSONFieldError) -> Int64? {
     guard !text.isEmpty else { return nil }
-    guard let duration = MillisecondConversion.parseDuration(text) else {
+    guard let duration = MillisecondParser.parseDuration(text) else {
       throw error(
         "\(GoStringFormatting.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m"
       )

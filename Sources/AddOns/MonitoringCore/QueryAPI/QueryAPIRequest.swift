@@ -22,7 +22,7 @@ struct QueryAPIRequest {
   func timeParameter(_ name: String, default fallback: Int64? = nil) throws(BadRequest) -> Int64 {
     let text = self[name]
     if text.isEmpty, let fallback { return fallback }
-    if let time = Double(text).flatMap(MillisecondConversion.fromSeconds) { return time }
+    if let time = Double(text).flatMap(MillisecondParser.fromSeconds) { return time }
     if let time = WallTime(rfc3339: text)?.milliseconds ?? Self.extremeTimes[text] { return time }
     let prefix = fallback == nil ? "" : "Invalid time value for '\(name)': "
     throw BadRequest(
@@ -32,8 +32,8 @@ struct QueryAPIRequest {
   /// Reads seconds, or a text such as `1m`, as milliseconds.
   func durationParameter(_ name: String) throws(BadRequest) -> Int64 {
     let text = self[name]
-    if let duration = Double(text).flatMap(MillisecondConversion.fromSeconds) { return duration }
-    if let duration = MillisecondConversion.parseDuration(text) { return duration }
+    if let duration = Double(text).flatMap(MillisecondParser.fromSeconds) { return duration }
+    if let duration = MillisecondParser.parseDuration(text) { return duration }
     throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration")
   }
 

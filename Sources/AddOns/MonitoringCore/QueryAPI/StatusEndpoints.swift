@@ -16,8 +16,8 @@ public struct StatusEndpoints: Sendable {
     start: WallTime, interval: Duration, retention: Duration, bytesMax: Int, externalURL: String
   ) {
     self.start = start
-    self.interval = .string(MillisecondConversion.text(ofDuration: interval.milliseconds))
-    self.retention = .string(MillisecondConversion.text(ofDuration: retention.milliseconds))
+    self.interval = .string(MillisecondParser.text(ofDuration: interval.milliseconds))
+    self.retention = .string(MillisecondParser.text(ofDuration: retention.milliseconds))
     self.bytesMax = bytesMax
     self.externalURL = externalURL
   }
@@ -31,7 +31,7 @@ public struct StatusEndpoints: Sendable {
 
   /// The settings, under the names of the Prometheus flags that clients look for.
   public var flags: JSONValue {
-    let lookback = MillisecondConversion.text(ofDuration: QueryLimits.lookbackMilliseconds)
+    let lookback = MillisecondParser.text(ofDuration: QueryLimits.lookbackMilliseconds)
     return [
       "query.lookback-delta": .string(lookback),
       "query.max-samples": .string("\(QueryLimits().samplesMax)"),

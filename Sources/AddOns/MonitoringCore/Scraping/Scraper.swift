@@ -8,12 +8,12 @@ import PromQL
 public struct Scraper: Sendable {
   public let target: ScrapeTarget
   /// The result of the last scrape, or nil before the first.
-  public private(set) var lastScrape: Report?
+  public private(set) var lastScrape: ScrapeReport?
   public private(set) var metadata: [String: MetricMetadata] = [:]
   private var cache = SeriesCache()
   private var reportSeries: [SeriesHandle]
 
-  public struct Report: Sendable {
+  public struct ScrapeReport: Sendable {
     public let time: Int64
     public let seconds: Double
     public fileprivate(set) var failure: ScrapeFailure?
@@ -59,7 +59,7 @@ public struct Scraper: Sendable {
 
   public init(_ target: ScrapeTarget) {
     self.target = target
-    reportSeries = Report.metrics.map { name in
+    reportSeries = ScrapeReport.metrics.map { name in
       var labels = target.labels
       labels[Labels.metricName] = name
       // The series limit must not apply to `up` and the `scrape_*` series, because they report that
@@ -73,8 +73,8 @@ public struct Scraper: Sendable {
   public mutating func storeScrapeResult(
     _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
     into writer: inout SeriesWriter
-  ) -> Report {
-    var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
+  ) -> ScrapeReport {
+    var report = ScrapeReport(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
     do {
       let samples = try parseSamples(try outcome.get(), counting: &report)
       append(samples, counting: &report, to: &writer)
@@ -99,7 +99,7 @@ public struct Scraper: Sendable {
     for index in reportSeries.indices { writer.append(marker, to: &reportSeries[index]) }
   }
 
-  private mutating func parseSamples(_ page: ScrapeResponse, counting report: inout Report)
+  private mutating func parseSamples(_ page: ScrapeResponse, counting report: inout ScrapeReport)
     throws(ScrapeFailure) -> [ParsedSample]
   {
     let text = page.body.array
@@ -130,14 +130,14 @@ public struct Scraper: Sendable {
     return samples
   }
 
-  private func checkLimits(of report: Report) throws(ScrapeFailure) {
+  private func checkLimits(of report: ScrapeReport) throws(ScrapeFailure) {
     let (linesMax, samplesMax) = (ScrapeSettings.linesMax, target.settings.samplesMax)
     guard report.scrapedCount <= linesMax else { throw .tooManySamples(limit: linesMax) }
     guard report.postRelabelingCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
   }
 
   private mutating func append(
-    _ samples: [ParsedSample], counting report: inout Report, to writer: inout SeriesWriter
+    _ samples: [ParsedSample], counting report: inout ScrapeReport, to writer: inout SeriesWriter
   ) {
     for parsed in samples {
       let ownTime = target.settings.honorsTimestamps ? parsed.ownTime : nil

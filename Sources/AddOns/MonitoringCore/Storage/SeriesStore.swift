@@ -18,7 +18,7 @@ public struct SeriesStore: Core {
   private var sealed: [SealedHeadBlock]
   private var blocks: [SeriesBlock]
   private var garbage: [FilePath]
-  private var running: DiskWork?
+  private var running: PendingDiskOperation?
   private var isEncoding = false
   /// The time before which no disk writes are attempted. Removals continue, because they may free
   /// space.
@@ -40,7 +40,7 @@ public struct SeriesStore: Core {
     case log(LogMessage)
   }
 
-  private enum DiskWork {
+  private enum PendingDiskOperation {
     case removal
     case log(FilePath, end: Int)
     case block(SeriesBlock)
@@ -132,7 +132,7 @@ public struct SeriesStore: Core {
 
   // MARK: - Disk I/O
 
-  private mutating func nextDiskWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
+  private mutating func nextDiskWork(at now: Instant) -> (PendingDiskOperation, [DiskOperation])? {
     if let path = garbage.popLast() { return (.removal, [.remove(path)]) }
     if let retryTime, now < retryTime { return nil }
     // Skip the logs of heads that are already encoded as a block. Such a log is no longer needed,

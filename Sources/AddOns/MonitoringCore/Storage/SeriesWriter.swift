@@ -21,9 +21,9 @@ public struct SeriesHandle: Sendable {
 /// log shortly afterwards.
 public struct SeriesWriter: Sendable {
   private(set) var head: HeadBlock
-  private var batch = LogBatch()
+  private var batch = WALSampleBatch()
   private var rows: [Labels: Int] = [:]
-  private var shares: SeriesCapacityQuota
+  private var capacityQuota: SeriesCapacityQuota
   private var hasRejectedSeries = false
   public let seriesMax: Int
   /// The number of samples stored since the process started.
@@ -41,7 +41,7 @@ public struct SeriesWriter: Sendable {
     self.seriesMax = seriesMax
     let (capacity, overflow) = seriesMax.multipliedReportingOverflow(
       by: 4 * SeriesStorageLimits.labelBytesPerSeries)
-    shares = SeriesCapacityQuota(capacity: (overflow ? .max : capacity) / 4)
+    capacityQuota = SeriesCapacityQuota(capacity: (overflow ? .max : capacity) / 4)
   }
 
   public var seriesCount: Int { head.count }
@@ -62,7 +62,7 @@ public struct SeriesWriter: Sendable {
 
   private mutating func addSeries(_ series: SeriesHandle) -> Int? {
     let size = max(series.labels.byteCount, SeriesStorageLimits.labelBytesPerSeries)
-    guard series.ignoresLimit || shares.allocate(size, for: series.namespace) else {
+    guard series.ignoresLimit || capacityQuota.allocate(size, for: series.namespace) else {
       hasRejectedSeries = true
       return nil
     }
@@ -73,14 +73,14 @@ public struct SeriesWriter: Sendable {
   }
 
   /// Removes and returns the samples appended since the last call, or nil if there are none.
-  mutating func takeBatch() -> LogBatch? {
-    batch.isEmpty ? nil : exchange(&batch, with: LogBatch())
+  mutating func takeBatch() -> WALSampleBatch? {
+    batch.isEmpty ? nil : exchange(&batch, with: WALSampleBatch())
   }
 
   mutating func rotateHead() -> HeadBlock {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
-    (shares, hasRejectedSeries) = (shares.next, false)
-    defer { (head, rows, batch) = (HeadBlock(number: head.number + 1), [:], LogBatch()) }
+    (capacityQuota, hasRejectedSeries) = (capacityQuota.next, false)
+    defer { (head, rows, batch) = (HeadBlock(number: head.number + 1), [:], WALSampleBatch()) }
     return head
   }
 }

@@ -58,7 +58,7 @@ public struct StorageRecovery {
       var batches = FieldReader(file.dropFirst(FileHeader.byteCount))
       while !batches.isAtEnd {
         offset = file.count - batches.rest.count
-        try LogBatch.replay(from: &batches, into: &head)
+        try WALSampleBatch.replay(from: &batches, into: &head)
       }
     } catch {
       let failure = StorageError(error, in: path, at: offset)

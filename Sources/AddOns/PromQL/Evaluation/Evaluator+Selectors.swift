@@ -18,7 +18,7 @@ extension Evaluator {
   /// Returns the samples of a range vector, for a query whose value is that vector.
   func samples(of range: RangeVector, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let times = window(of: range.milliseconds, range.timing, at: steps).times
-    return try mapSeries(of: range.origin, in: times) { samples in
+    return try mapSeries(of: range.sampleSource, in: times) { samples in
       samples.filter { !$0.isStale && times.contains($0.time) }
     }
   }
@@ -29,7 +29,7 @@ extension Evaluator {
     by value: (SampleWindow, _ step: Int) throws -> Double?
   ) throws -> [TimeSeries] {
     let sliding = window(of: range.milliseconds, range.timing, at: steps)
-    return try mapSeries(of: range.origin, in: sliding.times) { stored in
+    return try mapSeries(of: range.sampleSource, in: sliding.times) { stored in
       let samples = stored.filter { !$0.isStale }
       var window = SampleWindow(over: samples)
       return try sliding.mapWindows(over: samples) { step, inside in

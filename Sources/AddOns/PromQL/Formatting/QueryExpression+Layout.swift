@@ -1,20 +1,20 @@
 import Base
 
 extension QueryExpression {
-  var layout: FormattedExpression {
+  var formattedExpression: FormattedExpression {
     switch self {
     case .number(let number): FormattedExpression(GoFloat.formatGeneral(number))
     case .text(let text): FormattedExpression(GoStringFormatting.quoted(text))
     case .selector(let matchers, let timing):
       FormattedExpression(matchers.selectorText + timing.text)
-    case .window(let range): range.layout
+    case .window(let range): range.formattedExpression
     case .negation(let operand):
       operand.parenthesizedIfNeeded(binding: BinaryOperation.Kind.powerPrecedence).enclosedBy(
         "-", "")
-    case .binary(let operation): operation.layout
-    case .aggregation(let aggregation): aggregation.layout
+    case .binary(let operation): operation.formattedExpression
+    case .aggregation(let aggregation): aggregation.formattedExpression
     case .call(let function, let arguments):
-      FormattedExpression(function.name, enclosing: arguments.map(\.layout))
+      FormattedExpression(function.name, enclosing: arguments.map(\.formattedExpression))
     }
   }
 
@@ -27,12 +27,13 @@ extension QueryExpression {
       case .negation: BinaryOperation.Kind.powerPrecedence
       case .number, .text, .selector, .window, .aggregation, .call: .max
       }
-    return precedence < least ? FormattedExpression("", enclosing: [layout]) : layout
+    return precedence < least
+      ? FormattedExpression("", enclosing: [formattedExpression]) : formattedExpression
   }
 }
 
 extension BinaryOperation {
-  fileprivate var layout: FormattedExpression {
+  fileprivate var formattedExpression: FormattedExpression {
     let own = kind.precedence
     // Only the power operator is right-associative.
     let isPower = own == Kind.powerPrecedence
@@ -66,24 +67,25 @@ extension BinaryOperation {
 }
 
 extension Aggregation {
-  fileprivate var layout: FormattedExpression {
+  fileprivate var formattedExpression: FormattedExpression {
     let clause =
       switch grouping {
       case .only(let names): names.isEmpty ? "" : " by \(formatLabelList(names)) "
       case .allBut(let names): " without \(formatLabelList(names)) "
       }
-    return FormattedExpression(kind.rawValue + clause, enclosing: arguments.map(\.layout))
+    return FormattedExpression(
+      kind.rawValue + clause, enclosing: arguments.map(\.formattedExpression))
   }
 }
 
 extension RangeVector {
-  fileprivate var layout: FormattedExpression {
-    let length = MillisecondConversion.text(ofDuration: milliseconds)
-    switch origin {
+  fileprivate var formattedExpression: FormattedExpression {
+    let length = MillisecondParser.text(ofDuration: milliseconds)
+    switch sampleSource {
     case .stored(let matchers):
       return FormattedExpression("\(matchers.selectorText)[\(length)]\(timing.text)")
     case .subquery(let inner, let step):
-      let brackets = "[\(length):\(MillisecondConversion.text(ofDuration: step))]"
+      let brackets = "[\(length):\(MillisecondParser.text(ofDuration: step))]"
       return inner.parenthesizedIfNeeded(binding: .max).enclosedBy("", brackets + timing.text)
     }
   }
@@ -101,7 +103,7 @@ extension TimeModifiers {
     guard offsetMilliseconds != 0 else { return anchorText }
     let sign = offsetMilliseconds < 0 ? "-" : ""
     return
-      "\(anchorText) offset \(sign)\(MillisecondConversion.text(ofDuration: abs(offsetMilliseconds)))"
+      "\(anchorText) offset \(sign)\(MillisecondParser.text(ofDuration: abs(offsetMilliseconds)))"
   }
 }
 

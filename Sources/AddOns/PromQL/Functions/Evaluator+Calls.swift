@@ -98,7 +98,7 @@ extension QueryExpression {
   fileprivate var requiredLabels: Labels {
     var matchers: [LabelMatcher] = []
     if case .selector(let own, _) = self { matchers = own }
-    if case .window(let range) = self, case .stored(let own) = range.origin { matchers = own }
+    if case .window(let range) = self, case .stored(let own) = range.sampleSource { matchers = own }
     var labels: Labels = [:]
     var seen: Set<String> = []
     for matcher in matchers {

@@ -64,7 +64,7 @@ extension Function {
   /// Returns a function for one part of a date. A value that is not a valid time gives NaN.
   private static func dateFunction(_ part: @escaping @Sendable (WallTime) -> Int) -> Function {
     let body = Implementation.ofValue { seconds, _ in
-      guard let time = MillisecondConversion.fromSeconds(seconds.rounded(.towardZero)) else {
+      guard let time = MillisecondParser.fromSeconds(seconds.rounded(.towardZero)) else {
         return .nan
       }
       return Double(part(WallTime(milliseconds: time)))

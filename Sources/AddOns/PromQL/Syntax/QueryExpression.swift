@@ -48,7 +48,7 @@ struct TimeModifiers: Sendable {
 
 /// A selector with a range, `up[5m]`, or a subquery, `sum(up)[5m:1m]`.
 struct RangeVector: Sendable {
-  let origin: SampleSource
+  let sampleSource: SampleSource
   let milliseconds: Int64
   var timing = TimeModifiers()
 

@@ -20,12 +20,12 @@ extension QueryParser {
   mutating func parseDuration(in context: String) throws(ParseError) -> Int64 {
     let milliseconds: Int64?
     if case .number(let seconds) = token.kind {
-      milliseconds = MillisecondConversion.fromSeconds(seconds)
+      milliseconds = MillisecondParser.fromSeconds(seconds)
     } else {
       guard token.kind == .duration else {
         throw unexpectedTokenError(in: context, expected: "duration")
       }
-      milliseconds = MillisecondConversion.parseDuration(token.text)
+      milliseconds = MillisecondParser.parseDuration(token.text)
     }
     guard let milliseconds else {
       throw makeError(
@@ -43,7 +43,7 @@ extension QueryParser {
     let milliseconds = try parseDuration(in: "subquery or range")
     let origin =
       consume(":") ? try parseSubquery(of: inner) : try parseRange(of: inner, at: bracket.offset)
-    let range = RangeVector(origin: origin, milliseconds: milliseconds)
+    let range = RangeVector(sampleSource: origin, milliseconds: milliseconds)
     return try makeNode(.window(range), at: inner.offset, over: [inner])
   }
 
@@ -120,7 +120,7 @@ extension QueryParser {
     guard case .number(let seconds) = token.kind else {
       throw unexpectedTokenError(in: "@", expected: "timestamp")
     }
-    guard let time = MillisecondConversion.fromSeconds(seconds) else {
+    guard let time = MillisecondParser.fromSeconds(seconds) else {
       throw makeError(
         "timestamp out of bounds for @ modifier: \(GoFloat.formatFixed(seconds))", at: offset)
     }

@@ -148,7 +148,7 @@ struct TemplateFunction: Sendable {
   }
 
   private static func durationSeconds(of text: String) throws(TemplateError) -> TemplateValue {
-    guard let milliseconds = MillisecondConversion.parseDuration(text) else {
+    guard let milliseconds = MillisecondParser.parseDuration(text) else {
       throw .wrongType(expected: "duration", got: GoStringFormatting.quoted(text))
     }
     return .number(Double(milliseconds) / 1000)

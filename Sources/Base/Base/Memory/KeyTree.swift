@@ -14,7 +14,7 @@ public struct KeyTree: ~Copyable {
   public private(set) var count = 0
   /// Incremented on every structural change, which invalidates earlier cursors.
   private var generation: UInt64 = 0
-  private var hints = KeyPositionCache()
+  private var positionCache = KeyPositionCache()
 
   public init() {
     root = KeyTreeNode(leaf: true, in: &slab)
@@ -37,7 +37,7 @@ public struct KeyTree: ~Copyable {
   public func find(_ key: Bytes) -> UInt64? {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
-      if let entry = unsafe hints.valuePointer(of: key) { return unsafe entry.pointee }
+      if let entry = unsafe positionCache.valuePointer(of: key) { return unsafe entry.pointee }
       let leaf = unsafe leaf(for: key)
       let bound = unsafe leaf.lowerBound(key)
       return bound.found ? unsafe leaf.values[bound.position] : nil
@@ -66,7 +66,7 @@ public struct KeyTree: ~Copyable {
     for (index, leaf) in leaves.enumerated() {
       unsafe keys[index].withUnsafeBytes { key in
         guard let position = unsafe leaf.estimatedPosition(key) else { return }
-        unsafe hints.record(key, in: leaf, at: position)
+        unsafe positionCache.record(key, in: leaf, at: position)
         entries.append((leaf, position))
         unsafe prefetch.addRange(leaf.keys + position, bytes: 1)
         unsafe prefetch.addRange(leaf.values + position, bytes: 1)
@@ -99,13 +99,13 @@ public struct KeyTree: ~Copyable {
 
   private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
     // Update the value in place if its `uncounted` bit stays the same, because no count changes.
-    if let entry = unsafe hints.valuePointer(of: key),
+    if let entry = unsafe positionCache.valuePointer(of: key),
       unsafe (entry.pointee ^ value) & Self.uncounted == 0
     {
       defer { unsafe entry.pointee = value }
       return unsafe entry.pointee
     }
-    var change = SetOperation(value: value)
+    var change = UpsertState(value: value)
     if let split = unsafe set(key, &change, below: root) { growRoot(split) }
     if change.previous == nil {
       count += 1
@@ -126,7 +126,7 @@ public struct KeyTree: ~Copyable {
     }
     count -= 1
     generation += 1
-    hints.removeAll()
+    positionCache.removeAll()
     return removed
   }
 
@@ -219,7 +219,7 @@ public struct KeyTree: ~Copyable {
 
 extension KeyTree {
   /// The state of one `set`. `delta` is the change in the ancestors' counts.
-  private struct SetOperation {
+  private struct UpsertState {
     let value: UInt64
     var previous: UInt64?
     var delta = 0
@@ -232,7 +232,7 @@ extension KeyTree {
   }
 
   private mutating func set(
-    _ key: UnsafeRawBufferPointer, _ change: inout SetOperation, below node: KeyTreeNode
+    _ key: UnsafeRawBufferPointer, _ change: inout UpsertState, below node: KeyTreeNode
   ) -> NodeSplit? {
     if node.isLeaf { return unsafe setInLeaf(key, &change, node) }
     let position = unsafe node.childPosition(key)
@@ -246,7 +246,7 @@ extension KeyTree {
   }
 
   private mutating func setInLeaf(
-    _ key: UnsafeRawBufferPointer, _ change: inout SetOperation, _ leaf: KeyTreeNode
+    _ key: UnsafeRawBufferPointer, _ change: inout UpsertState, _ leaf: KeyTreeNode
   ) -> NodeSplit? {
     let counts = change.value & KeyTree.uncounted == 0 ? 1 : 0
     let bound = unsafe leaf.lowerBound(key)

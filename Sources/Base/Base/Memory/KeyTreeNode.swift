@@ -6,8 +6,8 @@
 /// big-endian and padded with zeros, so that most comparisons touch one cache line and no key.
 @safe struct KeyTreeNode: Equatable {
   static let capacity = 64
-  private static let headsOffset = 32
-  private static let keysOffset = headsOffset + 8 * capacity
+  private static let abbreviatedKeysOffset = 32
+  private static let keysOffset = abbreviatedKeysOffset + 8 * capacity
   private static let valuesOffset = keysOffset + 8 * capacity
   private static let countsOffset = valuesOffset + 8 * capacity
   static let leafBytes = countsOffset
@@ -61,8 +61,8 @@
       unsafe raw.storeBytes(of: newValue?.raw, toByteOffset: 24, as: UnsafeMutableRawPointer?.self)
     }
   }
-  var heads: UnsafeMutablePointer<UInt64> {
-    unsafe (raw + KeyTreeNode.headsOffset).assumingMemoryBound(to: UInt64.self)
+  var abbreviatedKeys: UnsafeMutablePointer<UInt64> {
+    unsafe (raw + KeyTreeNode.abbreviatedKeysOffset).assumingMemoryBound(to: UInt64.self)
   }
   var keys: UnsafeMutablePointer<KeyBlob> {
     unsafe (raw + KeyTreeNode.keysOffset).assumingMemoryBound(to: KeyBlob.self)
@@ -101,7 +101,7 @@
       let isLess = unsafe shared == key.count || key[shared] < blob[shared]
       return (isLess ? first : count, false)
     }
-    guard low < count, unsafe heads[low] == head else { return (low, false) }
+    guard low < count, unsafe abbreviatedKeys[low] == head else { return (low, false) }
     if shared == key.count && shared == blob.count { return (low, true) }
     if unsafe shared < blob.count && (shared == key.count || key[shared] < blob[shared]) {
       return (low, false)
@@ -115,7 +115,7 @@
   ) -> (position: Int, found: Bool) {
     var low = start
     var high = start
-    while high < count, unsafe heads[high] == head { high += 1 }
+    while high < count, unsafe abbreviatedKeys[high] == head { high += 1 }
     while low < high {
       let middle = (low + high) >> 1
       let order = unsafe compareBytes(keys[middle].bytes, key)
@@ -131,11 +131,11 @@
     let count = self.count
     var block = first
     for last in stride(from: first + 7, to: count, by: 8) {
-      block &+= unsafe heads[last] < head ? 8 : 0
+      block &+= unsafe abbreviatedKeys[last] < head ? 8 : 0
     }
     var position = block
     for candidate in block..<max(block, min(block + 7, count)) {
-      position &+= unsafe heads[candidate] < head ? 1 : 0
+      position &+= unsafe abbreviatedKeys[candidate] < head ? 1 : 0
     }
     return position
   }
@@ -150,7 +150,7 @@
   func estimatedChildPosition(_ key: UnsafeRawBufferPointer) -> Int {
     let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)
-    guard low < count, unsafe heads[low] == head else { return low - 1 }
+    guard low < count, unsafe abbreviatedKeys[low] == head else { return low - 1 }
     return unsafe childPosition(key)
   }
 
@@ -159,8 +159,8 @@
   func estimatedPosition(_ key: UnsafeRawBufferPointer) -> Int? {
     let head = unsafe abbreviatedKey(key, from: prefixLength)
     let low = position(ofHead: head)
-    guard low < count, unsafe heads[low] == head else { return nil }
-    guard low + 1 < count, unsafe heads[low + 1] == head else { return low }
+    guard low < count, unsafe abbreviatedKeys[low] == head else { return nil }
+    guard low + 1 < count, unsafe abbreviatedKeys[low + 1] == head else { return low }
     let bound = unsafe lowerBound(key, amongHead: head, from: low)
     return bound.found ? bound.position : nil
   }
@@ -174,7 +174,7 @@
     }
     prefixLength = unsafe commonPrefixLength(keys[first].bytes, keys[count - 1].bytes)
     for position in first..<count {
-      unsafe heads[position] = abbreviatedKey(keys[position].bytes, from: prefixLength)
+      unsafe abbreviatedKeys[position] = abbreviatedKey(keys[position].bytes, from: prefixLength)
     }
   }
 
@@ -184,7 +184,7 @@
     let count = self.count
     precondition(count < KeyTreeNode.capacity && position <= count, "insertion into a full node")
     let moved = count - position
-    unsafe (heads + position + 1).update(from: heads + position, count: moved)
+    unsafe (abbreviatedKeys + position + 1).update(from: abbreviatedKeys + position, count: moved)
     unsafe (keys + position + 1).update(from: keys + position, count: moved)
     unsafe (values + position + 1).update(from: values + position, count: moved)
     unsafe keys[position] = key
@@ -198,7 +198,7 @@
     let shares =
       unsafe other < count + 1 && commonPrefixLength(keys[other].bytes, key.bytes) >= prefixLength
     if shares && count > first {
-      unsafe heads[position] = abbreviatedKey(key.bytes, from: prefixLength)
+      unsafe abbreviatedKeys[position] = abbreviatedKey(key.bytes, from: prefixLength)
     } else {
       recomputeAbbreviatedKeys()
     }
@@ -207,7 +207,7 @@
   /// Removes an entry. The caller is responsible for the memory of its key.
   func remove(at position: Int) {
     let moved = count - position - 1
-    unsafe (heads + position).update(from: heads + position + 1, count: moved)
+    unsafe (abbreviatedKeys + position).update(from: abbreviatedKeys + position + 1, count: moved)
     unsafe (keys + position).update(from: keys + position + 1, count: moved)
     unsafe (values + position).update(from: values + position + 1, count: moved)
     if !isLeaf {

@@ -131,7 +131,7 @@ struct NFTExpression {
 
   // MARK: - Actions
 
-  enum SetOperation: UInt32 {
+  enum DynamicSetOperation: UInt32 {
     case update = 1
     case delete = 2
   }
@@ -154,7 +154,7 @@ struct NFTExpression {
   /// Returns the instruction that updates or deletes a set element. For a map, the value is in the
   /// registers after the key. Each element gets its own copy of `match`.
   static func modifySet(
-    _ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily,
+    _ set: NFTSet, _ operation: DynamicSetOperation, seconds: UInt32, _ family: IPFamily,
     evaluating match: Self? = nil
   ) -> Self {
     let milliseconds = UInt64(seconds) * 1000

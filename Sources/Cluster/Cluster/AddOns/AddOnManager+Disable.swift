@@ -20,7 +20,7 @@ extension AddOnManager {
     try host.deregister()
     try processes.stopProcess(host.processName)
     try await ReservedHostPorts.publish(
-      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+      to: StoreClientFactory(plan: plan, directory: directory, loop: loop))
     if let withdrawal = addOn.cleanup { try await objects.performCleanup(withdrawal) }
     let retained = try await objects.deleteObjects(record.objects, purges: purges)
     try await removeImages()

@@ -36,7 +36,7 @@ extension AddOnManager {
     let bundle = addOn.bundle(context)
     try host.install(installation, bundle: bundle)
     try await ReservedHostPorts.publish(
-      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+      to: StoreClientFactory(plan: plan, directory: directory, loop: loop))
     _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     let retained = try await applyChanges(changes)
     try startOrStopProcess(of: bundle)

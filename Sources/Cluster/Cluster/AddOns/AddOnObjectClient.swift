@@ -16,21 +16,21 @@ struct AddOnObjectClient {
 
   typealias RetainedObject = (address: APIObjectReference, reason: String)
 
-  private var recordAddress: APIObjectReference { AddOnRecord.address(of: addOn) }
+  private var recordReference: APIObjectReference { AddOnRecord.objectReference(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
 
   func readRecord() async throws -> AddOnRecord? {
-    try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
+    try await api.get(recordReference.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
   /// Writes the add-on's ConfigMap. With `isNew`, fails if another host has just created it.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
-    guard isNew else { return try await apply(record.configMap, at: recordAddress) }
-    try await api.create(record.configMap, in: recordAddress.collectionPath)
+    guard isNew else { return try await apply(record.configMap, at: recordReference) }
+    try await api.create(record.configMap, in: recordReference.collectionPath)
   }
 
   func removeRecord() async throws {
-    try await api.delete(recordAddress.path)
+    try await api.delete(recordReference.path)
   }
 
   func apply(_ object: JSONValue, at address: APIObjectReference) async throws {

@@ -21,7 +21,7 @@ struct AddOnProcesses {
     AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap { host, bundle in
       guard let arguments = bundle.process?.arguments else { return nil }
       return (
-        host.processName, UnprivilegedStart.addingUnprivilegedFlag(to: arguments, in: directory)
+        host.processName, PrivilegeDropper.addingUnprivilegedFlag(to: arguments, in: directory)
       )
     }
   }

@@ -22,7 +22,9 @@ struct ClusterBackup {
   /// The client URLs of a `TemporaryStoreMembers`, to use instead of the cluster's members.
   var endpoints: [String]?
 
-  var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
 
   /// Writes the archive. `addEntries` gets the store's client URLs, and may add volume entries.
   func write(

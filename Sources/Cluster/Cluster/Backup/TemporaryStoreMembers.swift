@@ -12,7 +12,7 @@ import StoreClient
 /// single-member cluster on loopback, so it needs neither a quorum nor the host's old address.
 final class TemporaryStoreMembers {
   private(set) var endpoints: [String] = []
-  private let access: StoreAccess
+  private let access: StoreClientFactory
   /// Prevents the host from starting during the backup.
   private let lock: FileDescriptor
   private var processes: [Process] = []

@@ -100,7 +100,7 @@ struct HostCertificateSync {
     // Prefer the members on other hosts. If this host's clock is wrong, that connection fails,
     // which prevents the host from changing the CAs.
     let endpoints = plan.otherEndpoints.isEmpty ? plan.endpoints : plan.otherEndpoints
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     return try await access.withStore(endpoints) { store in
       let deadline = Machine.now() + Self.pendingHostsTimeout
       while true {

@@ -86,7 +86,7 @@ private struct ReconcilerCertificate {
     let leaf = LeafCertificateSpec(name: role, domain: domain, user: role, groups: [role])
     let pair = try authorities.signer.issue(
       leaf.profile(at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity))
-    let client = try StoreAccess(plan: plan, directory: cluster, loop: loop).client()
+    let client = try StoreClientFactory(plan: plan, directory: cluster, loop: loop).client()
     try await addRole(client)
     await client.close()
     try writeClientFiles(pair)

@@ -36,7 +36,7 @@ struct ClusterChecks {
 
   private func checkPrivileges() throws -> [CheckResult] {
     guard Machine.userID == 0 else { return [] }
-    guard let (text, fix) = try UnprivilegedStart.runningAsRootProblem(in: directory) else {
+    guard let (text, fix) = try PrivilegeDropper.runningAsRootProblem(in: directory) else {
       return [.passed("the store, the control plane, DNS and the add-ons run without root")]
     }
     return [isForProduction ? .failed(text, fix: fix) : .warning(text, fix: fix)]

@@ -24,7 +24,7 @@ extension Command {
       )
       .run(into: &report)
       if isForProduction {
-        let store = StoreAccess(plan: plan, directory: directory, loop: loop)
+        let store = StoreClientFactory(plan: plan, directory: directory, loop: loop)
         await ProductionChecks(store: store).run(into: &report)
       }
     } else {

@@ -9,7 +9,7 @@ import StoreClient
 
 /// The items of the production checklist that concern the hosts and the cluster's settings.
 struct ProductionChecks {
-  let store: StoreAccess
+  let store: StoreClientFactory
 
   private var plan: ClusterPlan { store.plan }
 

@@ -11,7 +11,7 @@ import StoreClient
 
 /// The items of the production checklist that concern the objects in the cluster.
 struct WorkloadChecks {
-  let store: StoreAccess
+  let store: StoreClientFactory
 
   private static let kinds: [Kind] = [
     .namespace, .pod, .deployment, .statefulSet, .networkPolicy, .resourceQuota, .limitRange,

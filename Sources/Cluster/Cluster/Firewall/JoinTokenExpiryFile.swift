@@ -23,7 +23,7 @@ struct JoinTokenExpiryFile {
   }
 
   func update(from store: HostStore) async throws {
-    let latest = try await store.joinTokenGrants().values.map(\.expiry.milliseconds).max() ?? 0
+    let latest = try await store.joinTokenRecords().values.map(\.expiry.milliseconds).max() ?? 0
     try directory.withFilesLocked { try Files.update(path, to: Bytes("\(latest)")) }
   }
 }

@@ -55,7 +55,7 @@ struct FleetReconciler {
   mutating func run(isDryRun: Bool) throws {
     var observations: [String: FleetPlan.HostState] = [:]
     for host in hosts {
-      recordingFailure(on: host) { observations[host.name] = try $0.inspect(host) }
+      recordingFailure(on: host) { observations[host.name] = try $0.readHostState(host) }
     }
     let clusters = hosts.compactMap { observations[$0.name]?.report?.cluster }
     // Use the cluster that most hosts report, in case one was initialized separately by mistake.
@@ -114,7 +114,7 @@ struct FleetReconciler {
     }
   }
 
-  private func inspect(_ host: RemoteHost) throws -> FleetPlan.HostState {
+  private func readHostState(_ host: RemoteHost) throws -> FleetPlan.HostState {
     try host.readHostState(files: files.keys.sorted())
   }
 
@@ -131,7 +131,7 @@ struct FleetReconciler {
   private mutating func reconcile(_ host: RemoteHost) throws {
     var done: Set<FleetPlan.Change> = []
     while true {
-      let observation = try inspect(host)
+      let observation = try readHostState(host)
       plan.cluster = plan.cluster ?? observation.report?.cluster
       guard let change = plan.changes(for: host.entry.host, observed: observation).first else {
         break

@@ -21,7 +21,7 @@ struct ClusterRecords: Sendable {
   static let settingsLockKey = Bytes("/cluster/settings-lock")
 
   private(set) var hosts = HostRecords()
-  private(set) var settings: SealedSettings?
+  private(set) var settings: EncryptedClusterSettings?
   private(set) var settingsLockHolder: String?
   private(set) var authorities: SharedCAs?
   private(set) var revision: Int64 = 0
@@ -51,7 +51,7 @@ struct ClusterRecords: Sendable {
     let json = value.flatMap { try? JSONValue(parsing: $0) }
     func name(after prefix: String) -> String? { key.text.removingPrefix(prefix).map { "\($0)" } }
     if key == Self.authoritiesKey { authorities = SharedCAs(json) }
-    if key == Self.settingsKey { settings = SealedSettings(json) }
+    if key == Self.settingsKey { settings = EncryptedClusterSettings(json) }
     if key == Self.settingsLockKey { settingsLockHolder = value?.text }
     if let uid = name(after: Self.removedPrefix) {
       hosts.apply(.putTombstone(uid: uid, HostRevocation(json)))

@@ -179,21 +179,21 @@ struct HostStore {
   // MARK: - Tokens
 
   /// Stores a join token's `JoinTokenRecord` under a lease that expires after `seconds`.
-  func addJoinTokenGrant(_ grant: JoinTokenRecord, id: String, seconds: Int64) async throws {
+  func addJoinTokenRecord(_ grant: JoinTokenRecord, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(
       PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
   }
 
   /// Returns the stored join tokens by ID.
-  func joinTokenGrants() async throws -> [String: JoinTokenRecord] {
+  func joinTokenRecords() async throws -> [String: JoinTokenRecord] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
       $0[$1.key.dropFirst(prefix.count).text] = JoinTokenRecord(try? JSONValue(parsing: $1.value))
     }
   }
 
-  func removeJoinTokenGrant(id: String) async throws -> Bool {
+  func removeJoinTokenRecord(id: String) async throws -> Bool {
     try await client.deleteRange(DeleteRangeRequest(key: Bytes(Self.tokensPrefix + id))).deleted > 0
   }
 }

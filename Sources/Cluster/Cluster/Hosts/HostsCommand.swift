@@ -17,7 +17,8 @@ extension Command {
     .forClusterCommand("keelson hosts list")
   } runOnCluster: { _, plan, directory, loop in
     _ = try plan.requireMembership()
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    let store = HostStore(
+      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
     let records = try await store.records()
     let listed = records.hostList
     let rows = try records.allHosts(historyIn: directory).hosts.map { host in
@@ -56,7 +57,8 @@ extension Command {
     let name = values.operands[0]
     let localHost = try plan.requireMembership().host
     if name != localHost.name { try plan.requireControlPlane() }
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    let store = HostStore(
+      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
     let hosts = try await store.records().allHosts(historyIn: directory)
     let isRunning =
       values.boolean("force") || name == localHost.name

@@ -114,7 +114,7 @@ private struct HostReset {
   /// Prefers the other members, because this host's member exits when it is removed.
   private func withStore<Value>(_ body: (HostStore) async throws -> Value) async throws -> Value {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     return try await access.withStore(endpoints, body)
   }
 

@@ -60,7 +60,7 @@ public enum SidecarDefaults {
       if let flag = argument.removingPrefix("--") {
         let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
         keepsFlag =
-          !isGiven(name) && argument != UnprivilegedStart.flag
+          !isGiven(name) && argument != PrivilegeDropper.flag
           && !(role != nil && supervisedFlags.contains(name))
       }
       if keepsFlag { defaults.append(argument) }

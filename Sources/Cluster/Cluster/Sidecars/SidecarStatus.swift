@@ -73,7 +73,7 @@ struct SidecarStatus {
       }
     }
     guard let network = plan.activeNetwork(in: directory) else { return entries }
-    for site in network.sites {
+    for site in network.networkNamespaces {
       for (daemon, command, finding) in [
         (site.proxy, "proxy", HealthFinding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
       ] {

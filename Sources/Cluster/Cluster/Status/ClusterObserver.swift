@@ -16,7 +16,9 @@ struct ClusterObserver: Sendable {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
 
   /// The hosts, nodes, backups and add-ons, as read from the store.
   private struct StoredClusterState: Sendable {

@@ -95,7 +95,7 @@ struct HealthEndpoint: Sendable {
   }
 
   private func requestReport(_ host: Host, port: UInt16, plan: ClusterPlan) async
-    -> ObservedHost.Response
+    -> ObservedHost.HealthQueryResult
   {
     let credentials = directory.credentials(LeafCertificateSpec.hostFile)
     let trusted = plan.caBundlePath(Self.certificate(of: host).domain, in: directory)

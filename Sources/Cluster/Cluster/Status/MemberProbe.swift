@@ -9,11 +9,12 @@ struct MemberProbe: Sendable {
   /// The Raft membership as the member knows it, or nil if it did not respond.
   private(set) var memberList: [Member]?
 
-  init(_ member: ClusterPlan.Member, host: String, url: String, _ access: StoreAccess) async {
+  init(_ member: ClusterPlan.Member, host: String, url: String, _ access: StoreClientFactory) async
+  {
     await self.init(MemberHealth(name: member.name, host: host, url: url), access)
   }
 
-  init(_ member: MemberHealth, _ access: StoreAccess) async {
+  init(_ member: MemberHealth, _ access: StoreClientFactory) async {
     health = member
     let client: StoreClient
     do {

@@ -14,7 +14,7 @@ final class NetworkMonitor {
   private let loop: EventLoop
   private let logger: Logger
   private var worker: WorkerPool?
-  private var sites: [String: NetworkNamespaceState] = [:]
+  private var namespaceStates: [String: NetworkNamespaceState] = [:]
   private var timer: LoopTimer?
   private var isOutdated = true
   private var lastError: String?
@@ -42,7 +42,7 @@ final class NetworkMonitor {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {
       reloadNamespacesIfOutdated()
-      for site in sites.values { createPods(of: site) }
+      for site in namespaceStates.values { createPods(of: site) }
     }
     scheduleTestRound(after: .seconds(10))
   }
@@ -54,7 +54,7 @@ final class NetworkMonitor {
     timer = loop.schedule(after: delay) { [weak self] in
       guard let self else { return }
       reloadNamespacesIfOutdated()
-      testNetworkNamespaces(sites.keys.sorted()[...])
+      testNetworkNamespaces(namespaceStates.keys.sorted()[...])
     }
   }
 
@@ -62,12 +62,12 @@ final class NetworkMonitor {
     guard exchange(&isOutdated, with: false) else { return }
     do {
       let rounds = try NetworkTestRound.makeRounds(of: .readExisting(in: directory), in: directory)
-      sites = sites.filter { name, site in
+      namespaceStates = namespaceStates.filter { name, site in
         rounds.contains { $0.node == name && $0.agentCommand == site.round.agentCommand }
       }
       for round in rounds {
-        sites[round.node] = sites[round.node] ?? NetworkNamespaceState(round)
-        sites[round.node]?.round = round
+        namespaceStates[round.node] = namespaceStates[round.node] ?? NetworkNamespaceState(round)
+        namespaceStates[round.node]?.round = round
       }
       if !rounds.isEmpty, worker == nil { worker = try WorkerPool(threads: 1) }
     } catch {
@@ -78,12 +78,13 @@ final class NetworkMonitor {
 
   /// Tests the network namespaces one at a time, and then publishes the problems.
   private func testNetworkNamespaces(_ names: ArraySlice<String>) {
-    guard let site = names.first.flatMap({ sites[$0] }), let worker else {
-      let problems = sites.sorted { $0.key < $1.key }.flatMap {
+    guard let site = names.first.flatMap({ namespaceStates[$0] }), let worker else {
+      let problems = namespaceStates.sorted { $0.key < $1.key }.flatMap {
         $1.checks.problems(at: loop.now, peerFix: $1.round.peerFix)
       }
       ProcessProblemsFile.set(problems, of: "network")
-      return scheduleTestRound(after: sites.values.map(\.checks.interval).min() ?? .seconds(10))
+      return scheduleTestRound(
+        after: namespaceStates.values.map(\.checks.interval).min() ?? .seconds(10))
     }
     let round = site.round
     if (try? round.withNodeNamespace { site.pods?.isIntact }) != true { createPods(of: site) }

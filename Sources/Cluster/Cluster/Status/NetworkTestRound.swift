@@ -38,7 +38,7 @@ struct NetworkTestRound: Sendable {
     guard let network = plan.activeNetwork(in: directory), !plan.nodeSettings.usesCNIPlugins
     else { return [] }
     var nodes: [String: Peer] = [:]
-    for site in network.sites {
+    for site in network.networkNamespaces {
       nodes[site.nodes[0]] = Peer(site.address, pods: plan.podRanges(ofNode: site.index)[0])
     }
     for host in try plan.otherHosts(in: directory) where host.roles.contains(.node) {
@@ -47,7 +47,7 @@ struct NetworkTestRound: Sendable {
       }
     }
     let table = try ClusterCommandLines(plan, directory: directory).table
-    return try network.sites.map { site in
+    return try network.networkNamespaces.map { site in
       let (node, command) = (site.nodes[0], table[site.nodes[0]]?.command ?? [])
       let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
       return NetworkTestRound(

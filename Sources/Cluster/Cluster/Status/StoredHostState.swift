@@ -16,7 +16,7 @@ struct StoredHostState: Sendable {
   /// The keys below `/nodes/NAME/`, by node name.
   var nodes: [String: [KeyValue]] = [:]
 
-  static func read(_ access: StoreAccess) async throws -> StoredHostState {
+  static func read(_ access: StoreClientFactory) async throws -> StoredHostState {
     guard let (client, records) = try await access.firstServingMember() else {
       return StoredHostState()
     }
@@ -36,7 +36,7 @@ struct StoredHostState: Sendable {
   }
 }
 
-extension StoreAccess {
+extension StoreClientFactory {
   /// The delay before the other members are tried. The local member, if there is one, is tried
   /// first.
   private static let fallbackDelay = Duration.milliseconds(200)

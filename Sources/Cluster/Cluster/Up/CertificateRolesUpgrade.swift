@@ -16,7 +16,7 @@ struct CertificateRolesUpgrade {
   let steps: StepPrinter
 
   func run() async throws {
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client()
     let current = try parseRoles(try await client.certificateRoles().document)
     let lastDefaults = try parseRoles(try Files.read(directory.rolesFile))
     let defaults = try parseRoles(DefaultCertificateRoles.document)

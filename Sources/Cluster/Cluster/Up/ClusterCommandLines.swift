@@ -43,7 +43,7 @@ struct ClusterCommandLines {
         processTableRow(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
     }
     if let network {
-      for site in network.sites {
+      for site in network.networkNamespaces {
         rows.append(processTableRow(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
         rows.append(processTableRow(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
       }
@@ -69,7 +69,7 @@ struct ClusterCommandLines {
     let namespacePrefix =
       site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
     let command =
-      [executable] + UnprivilegedStart.addingUnprivilegedFlag(to: arguments, in: directory)
+      [executable] + PrivilegeDropper.addingUnprivilegedFlag(to: arguments, in: directory)
     return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
   }
 
@@ -326,7 +326,7 @@ struct ClusterCommandLines {
   }
 
   private func proxyFlags(_ site: Site) -> [String] {
-    siteFlags(site) + [
+    networkNamespaceFlags(site) + [
       "--node", site.nodes[0], "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
       "--agent-dir", directory.nodePath(site.nodes[0]), "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue, "--overlay",
@@ -335,7 +335,7 @@ struct ClusterCommandLines {
   }
 
   private func dnsFlags(_ site: Site) -> [String] {
-    var flags = siteFlags(site)
+    var flags = networkNamespaceFlags(site)
     flags += [
       "--data-dir", directory.nodePath(site.nodes[0]) + "/dns",
       "--metrics-address", "\(site.nameServer.health)",
@@ -346,7 +346,7 @@ struct ClusterCommandLines {
     return flags + userAgentFlags("cluster-domain") + userAgentFlags("resolv-conf")
   }
 
-  private func siteFlags(_ site: Site) -> [String] {
+  private func networkNamespaceFlags(_ site: Site) -> [String] {
     storeClientFlags(ofNode: site.nodes[0], at: site)
       + ["--node-ip", site.addresses.commaList] + rangeFlags
   }

@@ -11,7 +11,7 @@ struct ClusterProcesses {
 
   init(directory: ClusterDirectory) throws(Errno) {
     self.directory = directory
-    bootID = try HostIdentity.bootID()
+    bootID = try HostBootIdentity.bootID()
   }
 
   /// Whether a cluster supervisor is running, as shown by its file lock.

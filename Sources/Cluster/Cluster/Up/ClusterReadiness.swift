@@ -19,7 +19,9 @@ struct ClusterReadiness {
   private static let storeTimeout = Duration.seconds(30)
   private static let timeout = Duration.seconds(20)
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
 
   func awaitProcess(_ name: String) async throws {
     if let member = plan.members.first(where: { $0.name == name }) {

@@ -14,7 +14,7 @@ import Registry
 import StoreClient
 
 /// Starts the cluster's processes on this host: observes the host, and performs the steps of
-/// `StartPlan`.
+/// `HostStartPlan`.
 struct ClusterStarter {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -47,7 +47,7 @@ struct ClusterStarter {
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
-    try await HostChangeRunner(start: self).run()
+    try await HostChangeRunner(starter: self).run()
     if let problem = directory.registriesProblem {
       printError("Warning: every image pull will fail: \(problem)")
     }
@@ -62,7 +62,7 @@ struct ClusterStarter {
     var observed = try makeStartPlan(plan)
     observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
     let steps = try withCommandErrors(observed.steps)
-    func performAll(_ steps: [StartPlan.Step]) async throws {
+    func performAll(_ steps: [HostStartPlan.Step]) async throws {
       do {
         for step in steps { try await perform(step, from: earlier, to: plan) }
       } catch {
@@ -85,8 +85,8 @@ struct ClusterStarter {
     return try ClusterPlan.readExisting(in: directory)
   }
 
-  private func makeStartPlan(_ plan: ClusterPlan) throws -> StartPlan {
-    var observed = StartPlan(host: plan.membership?.host)
+  private func makeStartPlan(_ plan: ClusterPlan) throws -> HostStartPlan {
+    var observed = HostStartPlan(host: plan.membership?.host)
     (observed.restarts, observed.waits) = (restarts, waits)
     if let member = plan.members.first {
       observed.memberDirectory = directory.dataPath(of: member.name)
@@ -98,7 +98,7 @@ struct ClusterStarter {
     observed.isRemoved = try HostMembershipHistory(in: directory).removed.contains(
       membership.host.uid)
     observed.replacedBy = try RestoreConflict(in: directory).replacedBy
-    observed.hasReplacedServers = try !PreRestoreServers(in: directory).addresses.isEmpty
+    observed.hasPreRestoreServers = try !PreRestoreServers(in: directory).addresses.isEmpty
     return observed
   }
 
@@ -107,7 +107,7 @@ struct ClusterStarter {
     try Files.update(directory.storeMarker, to: Bytes())
   }
 
-  private func perform(_ step: StartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
+  private func perform(_ step: HostStartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
     async throws
   {
     let join = HostJoin(plan: plan, directory: directory, loop: loop, steps: steps)
@@ -119,16 +119,16 @@ struct ClusterStarter {
     case .checkAPIAddress: try await checkAPIAddress(plan)
     case .addMember: try await join.addMember()
     case .startSupervisor: try await startSupervisor(plan)
-    case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
+    case .restartComponents: try await ComponentRestart(plan: plan, starter: self).run()
     case .awaitProcesses:
-      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+      let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
       try await StoreAlarms.printingAlarmsOnFailure(access) { try await awaitProcesses(plan) }
     case .uploadCAs: try await join.uploadCAs()
     case .labelNode: try await join.labelNode()
     case .announce: try await join.publishHostRecord()
     case .saveServers: try await join.saveServers()
     case .updateNode:
-      try await HostChangeRunner(start: self).updateNode(of: plan)
+      try await HostChangeRunner(starter: self).updateNode(of: plan)
       try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: directory)
     case .checkPodNetwork: try await checkPodNetwork(plan)
     }
@@ -412,7 +412,7 @@ struct ClusterStarter {
     }
     if plan.roles.contains(.controlPlane) { try await createSystemNamespaces(plan) }
     try await ReservedHostPorts.publish(
-      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+      to: StoreClientFactory(plan: plan, directory: directory, loop: loop))
     for node in plan.nodes {
       try await readiness.awaitProcess(node)
       steps.printStep("node \(node)", "sending heartbeats")
@@ -428,7 +428,7 @@ struct ClusterStarter {
       try await readiness.awaitProcess(server.name)
       steps.printStep(server.name, "serving at https://\(hostAddress):\(server.port)")
     }
-    for site in plan.activeNetwork(in: directory)?.sites ?? [] {
+    for site in plan.activeNetwork(in: directory)?.networkNamespaces ?? [] {
       for daemon in [site.proxy, site.nameServer] { try await readiness.awaitProcess(daemon.name) }
       steps.printStep("network of \(site.nodes[0])", "\(site.address), proxy and DNS ready")
     }
@@ -437,7 +437,7 @@ struct ClusterStarter {
       steps.printStep(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
     }
     // Skip add-ons, because one that has just started may not have dropped root privileges yet.
-    if let (text, fix) = try UnprivilegedStart.runningAsRootProblem(
+    if let (text, fix) = try PrivilegeDropper.runningAsRootProblem(
       in: directory, includingAddOns: false)
     {
       printError("Warning: \(text); \(fix)")
@@ -445,7 +445,7 @@ struct ClusterStarter {
   }
 
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client()
     let application = ManifestApplier(access: DirectObjectClient(client: client))
     for name in ManifestApplyPlanner.systemNamespaces {
       try await application.create(namespace: name)

@@ -86,7 +86,7 @@ struct ClusterStatus {
     _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> ClusterStatus {
     let processes = try ClusterProcesses(directory: directory)
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     let probe = ReadinessProbe(loop: loop)
     let network = plan.activeNetwork(in: directory)
     async let members = plan.members.concurrentMap { member in
@@ -159,7 +159,7 @@ struct ClusterStatus {
   }
 
   private static func readAPIServer(
-    _ server: ClusterAPIServer, _ access: StoreAccess, _ processes: ClusterProcesses
+    _ server: ClusterAPIServer, _ access: StoreClientFactory, _ processes: ClusterProcesses
   ) async throws -> APIServer {
     let process = try processes.process(server.name)
     do {

@@ -73,7 +73,7 @@ final class ClusterSupervisor {
       logs = ComponentLogs(processes: system)
       try Files.makeDirectories(directory.logs)
       lock = try Files.open(directory.superviseLock, [.write, .create], mode: 0o600)
-      bootID = try HostIdentity.bootID()
+      bootID = try HostBootIdentity.bootID()
       try Self.acquireLock(lock)
       guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
       try lock.truncate(to: 0)

@@ -40,7 +40,7 @@ struct ControlPlaneLabel {
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
       return nil
     }
-    try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
+    try await StoreClientFactory(plan: plan, directory: directory, loop: loop).withStore { store in
       let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
       let found = try await store.client.range(RangeRequest(key: key))
       var request = WatchCreateRequest(key: key, startRevision: (found.header?.revision ?? 0) + 1)
@@ -73,7 +73,7 @@ struct ControlPlaneLabel {
   /// whose store is full must still start.
   func addToFirstNode(of plan: ClusterPlan, in directory: ClusterDirectory) async throws {
     guard plan.membership == nil, let name = plan.nodes.first else { return }
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client()
     do { try await add(toNode: name, DirectObjectClient(client: client)) } catch {
       let reason = error.messageWithoutAdvice
       printError("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")

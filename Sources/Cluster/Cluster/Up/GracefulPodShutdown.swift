@@ -26,7 +26,7 @@ struct GracefulPodShutdown {
     let seconds = min(
       Int(gracePeriod.components.seconds), EvictionTerminationSettings.graceSecondsLimit)
     var request = NodeShutdownRequest(
-      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
+      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostBootIdentity.bootID(),
       graceSeconds: seconds, criticalGraceSeconds: min(seconds, 30))
     request.preservesPods = true
     request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }

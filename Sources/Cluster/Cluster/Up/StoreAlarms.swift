@@ -10,7 +10,7 @@ enum StoreAlarms {
   }
 
   /// Runs `body`. If it fails, prints the active alarms, which are the likely cause.
-  static func printingAlarmsOnFailure(_ access: StoreAccess, _ body: () async throws -> Void)
+  static func printingAlarmsOnFailure(_ access: StoreClientFactory, _ body: () async throws -> Void)
     async throws
   {
     do {

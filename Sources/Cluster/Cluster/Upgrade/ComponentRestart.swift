@@ -10,15 +10,15 @@ import Linux
 struct ComponentRestart {
   let plan: ClusterPlan
   /// The `keelson up` that requested the restart, and that holds `up.lock`.
-  let start: ClusterStarter
+  let starter: ClusterStarter
 
   func run() async throws {
     guard let currentProcess = try ProcessStatus.read(pid: Machine.processID) else {
       throw Errno.noProcess
     }
     let upgrade = HostUpgrade(
-      plan: plan, directory: start.directory, loop: start.loop,
-      earliestStartTicks: currentProcess.startTicks, steps: start.steps)
+      plan: plan, directory: starter.directory, loop: starter.loop,
+      earliestStartTicks: currentProcess.startTicks, steps: starter.steps)
     let lock = try await upgrade.replacement.acquireLock()
     let changes = try upgrade.outdatedProcesses()
     try await upgrade.perform([.checkVersions, .savePreviousVersion], changes)
@@ -33,12 +33,12 @@ struct ComponentRestart {
 
   /// Stops those of the processes that are still running. The supervisor starts them again.
   private func restartTogether(_ changes: [HostUpgrade.OutdatedProcess]) throws {
-    let processes = try ClusterProcesses(directory: start.directory)
+    let processes = try ClusterProcesses(directory: starter.directory)
     let components = changes.filter { $0.row != nil }
-    _ = try processes.terminate(components.map(\.running.process), grace: .seconds(5))
+    _ = try processes.terminate(components.map(\.commandLine.process), grace: .seconds(5))
     for component in components {
-      try Files.removeTree(start.directory.predecessorPIDFile(of: component.name))
+      try Files.removeTree(starter.directory.predecessorPIDFile(of: component.name))
     }
-    start.steps.printStep("processes", "restarted the remaining components together")
+    starter.steps.printStep("processes", "restarted the remaining components together")
   }
 }

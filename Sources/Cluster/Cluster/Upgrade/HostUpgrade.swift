@@ -25,14 +25,16 @@ struct HostUpgrade {
   /// in the process table.
   struct OutdatedProcess {
     let name: String
-    let running: ProcessCommandLine
+    let commandLine: ProcessCommandLine
     /// Nil for the supervisor.
     let row: ProcessTable.Row?
     let runsOtherProgram: Bool
   }
 
   private var files: DerivedClusterFiles { DerivedClusterFiles(directory: directory) }
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
   private var previous: PreviousVersion { PreviousVersion(directory: directory) }
   var replacement: ProcessReplacement { .init(plan: plan, directory: directory, loop: loop) }
 
@@ -43,7 +45,7 @@ struct HostUpgrade {
       let runsOtherProgram = try !running.isRunningExecutable(try Machine.executablePath())
       guard runsOtherProgram || isTooOld(running) else { return nil }
       return OutdatedProcess(
-        name: "supervise", running: running, row: nil, runsOtherProgram: runsOtherProgram)
+        name: "supervise", commandLine: running, row: nil, runsOtherProgram: runsOtherProgram)
     }
     let rows = try ClusterCommandLines(plan, directory: directory).table.rows
     return try (outdatedSupervisor.map { [$0] } ?? []) + rows.compactMap(outdatedProcess)
@@ -60,7 +62,7 @@ struct HostUpgrade {
       return nil
     }
     return OutdatedProcess(
-      name: row.name, running: running, row: row, runsOtherProgram: runsOtherProgram)
+      name: row.name, commandLine: running, row: row, runsOtherProgram: runsOtherProgram)
   }
 
   /// `table` is the desired process table, or nil for the one that this binary generates.
@@ -78,7 +80,7 @@ struct HostUpgrade {
         var component = UpgradePlan.Component(
           name: name, isMember: isMember(name), isOutdated: change != nil)
         if let change, component.isMember {
-          component.dropsRequests = !KeelsonExecutable(change.running.program).supportsTakeover(
+          component.dropsRequests = !KeelsonExecutable(change.commandLine.program).supportsTakeover(
             "apiserver")
         }
         return component
@@ -100,7 +102,7 @@ struct HostUpgrade {
   /// Throws if this binary cannot replace the one that is running.
   private func checkVersions(_ changes: [OutdatedProcess]) async throws {
     guard let change = changes.first(where: \.runsOtherProgram) else { return }
-    let old = KeelsonExecutable(change.running.program)
+    let old = KeelsonExecutable(change.commandLine.program)
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
         "cannot switch to this keelson binary: the running version may have written a newer "
@@ -174,7 +176,7 @@ struct HostUpgrade {
         }
       case .replaceSupervisor:
         for change in changes where change.row == nil {
-          try await replace(supervisor: change.running.process)
+          try await replace(supervisor: change.commandLine.process)
         }
       case .moveAPIServers(let member):
         if let table { try await redirectAPIServers(awayFrom: member, table) }
@@ -251,7 +253,7 @@ struct HostUpgrade {
 
   private func replace(_ row: ProcessTable.Row) async throws {
     guard let change = try outdatedProcess(row) else { return }
-    steps.printStep(row.name, try await replacement.replace(change.running.process, by: row))
+    steps.printStep(row.name, try await replacement.replace(change.commandLine.process, by: row))
   }
 
   /// Makes the supervisor execute the new binary. A supervisor of an earlier version exits on the

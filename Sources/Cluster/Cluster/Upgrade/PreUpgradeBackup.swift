@@ -17,7 +17,9 @@ struct PreUpgradeBackup {
   /// gRPC's status code for an unknown method.
   private static let unimplemented: UInt32 = 12
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
 
   func run() async throws {
     guard plan.roles.isServer else { return }

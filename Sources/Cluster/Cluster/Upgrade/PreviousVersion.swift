@@ -27,9 +27,9 @@ struct PreviousVersion {
     for change in old {
       guard let index = table.rows.firstIndex(where: { $0.name == change.name }) else { continue }
       let namespacePrefix = table.rows[index].arguments.dropLast(table.rows[index].command.count)
-      table.rows[index].arguments = namespacePrefix + [program.path] + change.running.arguments
+      table.rows[index].arguments = namespacePrefix + [program.path] + change.commandLine.arguments
     }
-    try Files.update(program.path, to: try Files.read(first.running.program), mode: 0o700)
+    try Files.update(program.path, to: try Files.read(first.commandLine.program), mode: 0o700)
     try Files.update(tableFile, to: table.encoded)
     try Files.update(successorFile, to: successor)
     return true

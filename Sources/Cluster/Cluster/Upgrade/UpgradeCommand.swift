@@ -18,7 +18,7 @@ extension Command {
     let changes = try upgrade.outdatedProcesses()
     let rows = changes.map {
       $0.runsOtherProgram
-        ? [$0.name, KeelsonExecutable($0.running.program).build.version, "another program"]
+        ? [$0.name, KeelsonExecutable($0.commandLine.program).build.version, "another program"]
         : [$0.name, ProductVersion.text, "other flags"]
     }
     if !rows.isEmpty {

@@ -18,7 +18,7 @@ extension ClusterHealth {
   var backupFindings: [HealthFinding] {
     [
       duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
-      pausedBackups, failedRehearsals,
+      pausedBackups, failedTestRestores,
     ].flatMap(\.self)
   }
 
@@ -41,15 +41,15 @@ extension ClusterHealth {
     ]
   }
 
-  var rehearsalText: String? {
-    scheduledBackups.compactMap(\.lastRehearsal).max { $0.time < $1.time }.map {
+  var testRestoreText: String? {
+    scheduledBackups.compactMap(\.lastTestRestore).max { $0.time < $1.time }.map {
       "\($0.outcome.rawValue) \(UnitFormatter.formatDuration(seconds: ageInSeconds(of: $0.time))) ago: \($0.message)"
     }
   }
 
-  private var failedRehearsals: [HealthFinding] {
+  private var failedTestRestores: [HealthFinding] {
     scheduledBackups.compactMap { record in
-      guard let result = record.lastRehearsal, result.outcome == .failed else { return nil }
+      guard let result = record.lastTestRestore, result.outcome == .failed else { return nil }
       return HealthFinding(
         .rehearsalFailed, host: record.host,
         "the rehearsal of a backup on \(record.host) failed: \(result.message)",

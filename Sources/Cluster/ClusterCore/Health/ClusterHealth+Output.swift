@@ -18,7 +18,7 @@ extension ClusterHealth {
       summaryRows.append(["Virtual IP:", "\(api.address), holder \(holders)"])
     }
     if !snapshot.omitsOtherHosts { summaryRows.append(["Backup:", backupText]) }
-    if let rehearsalText { summaryRows.append(["Rehearsal:", rehearsalText]) }
+    if let testRestoreText { summaryRows.append(["Rehearsal:", testRestoreText]) }
     let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
     let parts = [
       TextTable.indented.text(summaryRows.map { $0.map(\.printable) }),

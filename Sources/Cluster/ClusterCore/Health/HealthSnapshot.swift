@@ -72,7 +72,7 @@ public struct ObservedHost: Sendable {
   public let name: String
   public let address: String
   public let roles: HostRoles
-  public var response: Response
+  public var response: HealthQueryResult
   /// The host's nodes, as read from the store. Nodes that could not be read are omitted.
   public var nodes: [NodeHealth] = []
   /// The minimum amount by which the host's clock is ahead of the local clock; negative if it is
@@ -83,7 +83,7 @@ public struct ObservedHost: Sendable {
   /// Whether the kubelet API's port is unreachable too. Control plane hosts always need that port.
   public var isKubeletPortUnreachable = false
 
-  public enum Response: Sendable {
+  public enum HealthQueryResult: Sendable {
     case report(HostHealth)
     /// The host agent is from a release that does not report its health.
     case unsupported
@@ -94,7 +94,7 @@ public struct ObservedHost: Sendable {
     case unreachable(String)
   }
 
-  public init(name: String, address: String, roles: HostRoles, response: Response) {
+  public init(name: String, address: String, roles: HostRoles, response: HealthQueryResult) {
     self.name = name
     self.address = address
     self.roles = roles

@@ -25,11 +25,11 @@ public struct VirtualIPElection: Sendable {
 
   public static let interval = Duration.milliseconds(200)
   /// The time without claims before a takeover. It tolerates three consecutive lost claims.
-  private static let claimTimeout = Duration.milliseconds(900)
+  private static let announcementTimeout = Duration.milliseconds(900)
   /// The time that an API server has to restart before its host loses the address.
   private static let unreadyDelay = Duration.seconds(2)
 
-  /// ARP probes begin after two missed announcements, so they finish before `claimTimeout`.
+  /// ARP probes begin after two missed announcements, so they finish before `announcementTimeout`.
   private static let probeDelay = Duration.milliseconds(400)
   /// A conflict is over when this many ARP probes in a row get no response. Probes are counted
   /// instead of timed, because a late tick also delays its probe.
@@ -40,8 +40,8 @@ public struct VirtualIPElection: Sendable {
   public private(set) var isHolder: Bool
   private let localAddress: IPv4Address
   private var isReady = false
-  private var lastClaim: Instant
-  private var lastReadyClaim: Instant
+  private var lastAnnouncement: Instant
+  private var lastReadyAnnouncement: Instant
   private var lastTick: Instant
   /// The time of the first ARP packet in which another host used the address, and the number of
   /// probes since the latest one.
@@ -54,15 +54,15 @@ public struct VirtualIPElection: Sendable {
   public init(localAddress: IPv4Address, isHolder: Bool, now: Instant) {
     self.localAddress = localAddress
     self.isHolder = isHolder
-    (lastClaim, lastReadyClaim, lastTick) = (now, now, now)
+    (lastAnnouncement, lastReadyAnnouncement, lastTick) = (now, now, now)
   }
 
   /// Handles another host's claim. If both hosts hold the virtual IP, the ready one keeps it, or
   /// else the one with the lower address.
   public mutating func receive(_ claim: HolderAnnouncement, now: Instant) {
     guard claim.holder != localAddress else { return }
-    lastClaim = now
-    if claim.isReady { lastReadyClaim = now }
+    lastAnnouncement = now
+    if claim.isReady { lastReadyAnnouncement = now }
     if claim.isReady == isReady ? claim.holder < localAddress : claim.isReady { isHolder = false }
   }
 
@@ -72,12 +72,12 @@ public struct VirtualIPElection: Sendable {
 
   /// Whether the caller must send an ARP probe for the address after this tick.
   public var needsARPProbe: Bool {
-    hasConflict || !isHolder && lastTick - lastClaim >= Self.probeDelay
+    hasConflict || !isHolder && lastTick - lastAnnouncement >= Self.probeDelay
   }
 
   /// Records an ARP packet in which another host uses the address.
   public mutating func observeOtherHolder(now: Instant) {
-    guard isHolder || now - lastClaim >= Self.probeDelay else { return }
+    guard isHolder || now - lastAnnouncement >= Self.probeDelay else { return }
     conflict = (conflict?.since ?? now, 0)
   }
 
@@ -91,13 +91,13 @@ public struct VirtualIPElection: Sendable {
   {
     self.isReady = isReady
     // If this process was stalled, claims may have arrived that it has not read yet.
-    let wasStalled = now - lastTick > Self.claimTimeout
+    let wasStalled = now - lastTick > Self.announcementTimeout
     let hasProbed = needsARPProbe
     lastTick = now
     let rankDelay = Self.interval * 2 * others.count { $0 < localAddress }
-    let takeoverDelay = Self.claimTimeout + rankDelay + (isReady ? .zero : Self.unreadyDelay)
-    let isVacant = hasProbed && now - lastClaim >= takeoverDelay
-    let isHolderUnready = isReady && now - lastReadyClaim >= Self.unreadyDelay + rankDelay
+    let takeoverDelay = Self.announcementTimeout + rankDelay + (isReady ? .zero : Self.unreadyDelay)
+    let isVacant = hasProbed && now - lastAnnouncement >= takeoverDelay
+    let isHolderUnready = isReady && now - lastReadyAnnouncement >= Self.unreadyDelay + rankDelay
     if conflict?.probes == Self.missedProbesMax { conflict = nil }
     conflict?.probes += 1
     var mayAcquire = true
@@ -107,7 +107,7 @@ public struct VirtualIPElection: Sendable {
       let confirmed = quorum.flatMap { $0.begun >= since ? $0.ended : nil }
       let isExpired = now - (confirmed ?? since) > Self.quorumValidity
       mayAcquire = confirmed != nil && !isExpired
-      if isHolder, isExpired, !wasStalled { (isHolder, lastClaim) = (false, now) }
+      if isHolder, isExpired, !wasStalled { (isHolder, lastAnnouncement) = (false, now) }
     }
     if !wasStalled, mayAcquire, isVacant || isHolderUnready { isHolder = true }
     return isHolder ? HolderAnnouncement(holder: localAddress, isReady: isReady) : nil

@@ -62,7 +62,7 @@ extension FlagValues {
   }
 
   /// Returns the file of `--table` if that is set, and otherwise the store.
-  public func networkFeedOrigin(loop: EventLoop) throws -> NetworkRecordSource.Origin {
+  public func networkRecordOrigin(loop: EventLoop) throws -> NetworkRecordSource.Origin {
     if isGiven("table") { return .file(text("table")) }
     return .store(try storeClient(loop: loop))
   }

@@ -13,7 +13,7 @@ extension DirectObjectClient {
   /// Reads all state that affects an object, and explains what blocks it.
   public func explainStatus(
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
-  ) async throws -> Explanation {
+  ) async throws -> StatusExplanation {
     var view = object.meta.isBeingDeleted ? try await readCRDs() : ClusterView()
     for (kind, namespace) in ObjectStatusExplainer.requiredCollections(
       for: object, types: view.types)
@@ -30,7 +30,7 @@ extension DirectObjectClient {
   public func explainStatus(
     of object: StoredObject, among objects: ClusterView, isPartial: Bool = false,
     scheduling: SchedulerConfiguration
-  ) async throws -> Explanation {
+  ) async throws -> StatusExplanation {
     var view = objects
     let entries = try await self.readView(
       of: [], below: ObjectStatusExplainer.nodeKeyPrefixes(for: object, in: view))

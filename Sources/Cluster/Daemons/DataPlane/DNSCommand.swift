@@ -26,7 +26,7 @@ private func runDNSServer(_ values: FlagValues) throws {
   try Machine.raiseOpenFilesLimit()
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
   let feed = try NetworkRecordSource(
-    values.networkFeedOrigin(loop: loop), loop: loop, logger: logger
+    values.networkRecordOrigin(loop: loop), loop: loop, logger: logger
   ) {
     server.apply($0.changes)
   }

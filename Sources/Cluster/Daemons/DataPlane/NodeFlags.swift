@@ -64,7 +64,7 @@ struct NodeFlags {
     configuration.registration.labels = try labels()
     configuration.registration.taints = try taints()
     configuration.registration.externalAddresses = try externalAddresses()
-    configuration.imageCollection = try imageGCPolicy()
+    configuration.imageGCPolicy = try imageGCPolicy()
     configuration.runtimeHandlers = try runtimeHandlers()
   }
 

@@ -38,7 +38,7 @@ private func runProxy(_ values: FlagValues) throws {
   }
   let signals = try loop.handleTermination { shutdown.begin() }
   let proxy = try ProxyProcess(
-    settings, origin: values.networkFeedOrigin(loop: loop), loop: loop, logger: logger)
+    settings, origin: values.networkRecordOrigin(loop: loop), loop: loop, logger: logger)
   let port = try HealthServer.startListening(
     on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
     metrics: { proxy.metricsPage }, notReadyReasons: { proxy.notReadyReasons })

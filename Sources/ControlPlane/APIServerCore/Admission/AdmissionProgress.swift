@@ -102,7 +102,7 @@ extension RequestState {
         var outboundCall = try OutboundCall(
           clientConfig: call.clientConfig, timeoutSeconds: call.timeoutSeconds, in: serving.view,
           random: &random)
-        let uid = ObjectNames.generateUID(&random)
+        let uid = ObjectNameGenerator.generateUID(&random)
         outboundCall.body = call.admissionReviewBody(uid: uid)
         pendingCalls.append(.init(call: call, uid: uid, outboundCall: outboundCall))
       } catch {

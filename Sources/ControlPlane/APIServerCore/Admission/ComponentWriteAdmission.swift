@@ -44,7 +44,7 @@ enum ComponentWriteAdmission {
     var fixed = exchange.admissionContext(
       as: isScheduler || writer == "keelson" ? user : UserInfo(writer: writer), serving, &context)
     fixed.manager = step.manager
-    defer { exchange.record(fixed.admission.notes) }
+    defer { exchange.record(fixed.admission.warningsAndAnnotations) }
     do {
       return respond(
         try step.registry.transaction(for: WriteStep(intents), in: serving.view, context: &fixed))

@@ -21,7 +21,7 @@ enum UnstoredObjectAdmission {
     else { return nil }
     request.user = user.json
     if request.operation == .connect {
-      request.object = ConnectionOptions.optionsObject(kind, of: exchange.info)
+      request.object = ConnectOptionsConverter.optionsObject(kind, of: exchange.info)
     } else {
       request.options = try exchange.admissionOptions()
       request.object = try decodeBody(kind, of: exchange, serving)
@@ -104,7 +104,7 @@ enum UnstoredObjectAdmission {
     let old = exchange.request
     var (target, fields, body) = (old.target, old.fields, old.body)
     if admission.operation == .connect {
-      target = ConnectionOptions.target(for: document, replacing: old.target, exchange.info)
+      target = ConnectOptionsConverter.target(for: document, replacing: old.target, exchange.info)
     } else {
       fields = HeaderFields(old.fields.filter { $0.name != "content-type" })
       fields.append("content-type", "application/json")

@@ -43,7 +43,8 @@ extension WriteRequest {
     }
     request.object = ObjectPart.scale.servedRepresentation(desired, target)
     var chain = AdmissionChain(request, in: serving.view, server: context.admission.server)
-    guard let scale = try chain?.admitUnstoredObject(notes: &context.admission.notes),
+    guard
+      let scale = try chain?.admitUnstoredObject(notes: &context.admission.warningsAndAnnotations),
       scale["spec"] != request.object?["spec"]
     else { return intents }
     do {

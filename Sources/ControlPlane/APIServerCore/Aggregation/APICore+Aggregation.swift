@@ -12,7 +12,7 @@ extension APICore {
     for api in extensions.startDueChecks(now: now.instant) {
       do throws(APIServiceAvailability) {
         let check = try ExtensionDiscoveryCheck(api, in: cache.view, random: &random)
-        sendInternalRequest(.callExtensions(check.calls), for: .extensionCheck(check))
+        sendInternalRequest(.callExtensions(check.requests), for: .extensionCheck(check))
       } catch {
         finishAvailabilityCheck(api.spec) { ($0.availability, $0.openAPIQuery) = (error, nil) }
       }

@@ -9,7 +9,7 @@ import ReconcilerKit
 struct ExtensionDiscoveryCheck: Sendable {
   let spec: ExtensionAPI.Spec
   /// Two calls for each endpoint: one for its resources, and one for its list of OpenAPI documents.
-  private(set) var calls: [ExtensionServerRequest] = []
+  private(set) var requests: [ExtensionServerRequest] = []
 
   private static let endpointSampleCount = 4
   private static let timeout = Duration.seconds(5)
@@ -31,9 +31,9 @@ struct ExtensionDiscoveryCheck: Sendable {
       if !sampled.contains(call) { sampled.append(call) }
     }
     for var call in sampled.sorted(by: { $0.call.address ?? "" < $1.call.address ?? "" }) {
-      calls.append(call)
+      requests.append(call)
       call.call.target = "/openapi/v3"
-      calls.append(call)
+      requests.append(call)
     }
   }
 

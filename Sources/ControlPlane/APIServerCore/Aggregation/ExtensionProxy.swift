@@ -70,7 +70,7 @@ enum ExtensionProxy {
 }
 
 /// Relays an extension API server's response as it arrives, whatever its status.
-public struct ExtensionServerResponse: RelayedResponse {
+public struct ExtensionServerResponse: UpstreamResponseConverter {
   /// A response without a body, which is held until it ends.
   private var bodiless: APIResponse?
 

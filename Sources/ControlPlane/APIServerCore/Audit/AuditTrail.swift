@@ -41,7 +41,7 @@ struct AuditTrail: Sendable {
   /// A client may supply the audit ID, so that it is the same in the logs of all servers.
   mutating func recordArrival(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
     let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
-    let auditID = given.isEmpty ? ObjectNames.generateUID(&random) : given
+    let auditID = given.isEmpty ? ObjectNameGenerator.generateUID(&random) : given
     records[id] = RequestRecord(event: AuditEvent(auditID: auditID, request, at: time))
   }
 

@@ -33,7 +33,7 @@ struct InitialList: Sendable {
   var isComplete: Bool { hasLastPage && nextExpectedPage == nextNumber }
 
   mutating func makePage(
-    _ values: [KeyValue], isLast: Bool, sharing subtrees: Guarded<SharedSubtrees>
+    _ values: [KeyValue], isLast: Bool, sharing subtrees: Guarded<SubtreeInterner>
   ) -> UndecodedListPage {
     hasLastPage = isLast
     nextNumber += 1
@@ -59,7 +59,7 @@ struct InitialList: Sendable {
 public struct UndecodedListPage: Sendable {
   fileprivate let number: Int
   fileprivate let values: [KeyValue]
-  fileprivate let subtrees: Guarded<SharedSubtrees>
+  fileprivate let subtrees: Guarded<SubtreeInterner>
 
   /// Checks the syntax of each value and extracts the object's UID, owners and node. The JSON is
   /// fully parsed on first access. This is most of the work at startup, and any thread may do it.

@@ -60,7 +60,7 @@ struct ObjectLabelIndex: Sendable {
       guard count < fewest?.count ?? .max else { continue }
       if groups.count == 1 {
         fewest = groups[0]
-      } else if count <= IncrementalListScan.sliceCount {
+      } else if count <= IncrementalListScan.batchSize {
         fewest = groups.joined().map { ($0.key.bytes, $0) }.sorted { $0.0 < $1.0 }.map(\.1)[...]
       }
     }
@@ -85,7 +85,7 @@ struct ObjectLabelIndex: Sendable {
       let last = columns[index].filledUpTo
     else { return }
     let all = view.objects(columns[index].kind)
-    let slice = all[all.index(after: last)...].prefix(IncrementalListScan.sliceCount)
+    let slice = all[all.index(after: last)...].prefix(IncrementalListScan.batchSize)
     for object in slice {
       guard let value = object.meta.labels[columns[index].label] else { continue }
       columns[index].objects[value, default: []].append(object)

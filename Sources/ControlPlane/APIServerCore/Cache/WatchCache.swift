@@ -33,7 +33,7 @@ struct WatchCache: Sendable {
   }
 
   private(set) var view = ClusterView(isFullyIndexed: false)
-  private(set) var window: RecentChangeBuffer
+  private(set) var recentChanges: RecentChangeBuffer
   var labels = ObjectLabelIndex()
   private(set) var unreadable = UnreadableKeys()
   private var newlyUnreadable: [UnreadableKey] = []
@@ -41,9 +41,9 @@ struct WatchCache: Sendable {
   private let limits: Limits
   private var informer = Informer(KeyCollection.registry.prefix)
   /// Loads the changes before the initial list. Nil once they are loaded.
-  private var past: WatchHistoryLoader?
+  private var historyLoader: WatchHistoryLoader?
   /// The JSON subtrees that the cached objects share.
-  private let subtrees = Guarded(SharedSubtrees.forAPIObjects)
+  private let subtrees = Guarded(SubtreeInterner.forAPIObjects)
   /// Nil once the initial list is complete.
   private var initialList: InitialList? = InitialList(after: nil)
 
@@ -70,14 +70,14 @@ struct WatchCache: Sendable {
   init(limits: Limits = Limits(), crashContext: CrashContext = CrashContext()) {
     self.crashContext = crashContext
     self.limits = limits
-    window = RecentChangeBuffer(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
+    recentChanges = RecentChangeBuffer(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
     informer.accumulatesPages = false
   }
 
   /// The revision of the cache, or 0 until the initial list is complete.
   var revision: Int64 { isReady ? informer.revision : 0 }
   var nextDue: Instant? {
-    [informer.nextDue, past?.informer.nextDue].compactMap { $0 }.min()
+    [informer.nextDue, historyLoader?.informer.nextDue].compactMap { $0 }.min()
   }
 
   /// Whether the cache is at least as new as the store was when the cache started.
@@ -103,7 +103,7 @@ struct WatchCache: Sendable {
   }
 
   mutating func dueActions(_ now: Instant) -> [Action] {
-    [informer.dueAction(now: now), past?.dueAction(now)].compactMap {
+    [informer.dueAction(now: now), historyLoader?.dueAction(now)].compactMap {
       $0.flatMap { translateInformerAction($0) }
     }
   }
@@ -127,7 +127,9 @@ struct WatchCache: Sendable {
       return .listed(resetRecentChanges(apply(Informer.changes(found, against: known))))
     case .changed(let changes):
       let applied = apply(changes)
-      for change in applied { if let past = CachedObjectChange(change) { window.append(past) } }
+      for change in applied {
+        if let past = CachedObjectChange(change) { recentChanges.append(past) }
+      }
       return .changed(Update(changes: applied))
     case .requestProgress(let watch): return .requestProgress(watch)
     case .pause: return nil
@@ -146,7 +148,7 @@ struct WatchCache: Sendable {
   }
 
   private mutating func resetRecentChanges(_ changes: [ObjectChange]) -> Update {
-    window.restart(at: informer.revision)
+    recentChanges.restart(at: informer.revision)
     return Update(changes: changes, isRelist: true)
   }
 
@@ -159,36 +161,38 @@ struct WatchCache: Sendable {
 
   /// Whether `WatchHistoryLoader` is still running. A watch from a revision older than the retained
   /// changes must then wait.
-  var isBackfilling: Bool { past != nil }
+  var isLoadingHistory: Bool { historyLoader != nil }
 
   /// Prepares to load the changes that preceded the list that has just finished.
-  mutating func prepareBackfill() {
+  mutating func prepareHistoryLoad() {
     let empty = RecentChangeBuffer(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
-    past = WatchHistoryLoader(upTo: window.startRevision, view, into: empty)
+    historyLoader = WatchHistoryLoader(upTo: recentChanges.startRevision, view, into: empty)
   }
 
   /// Starts loading the changes before the cache's revision. Returns nil if there are none.
-  mutating func startBackfill(_ watch: StoreWatchID) -> WatchCreateRequest? {
-    backfillRequest(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
+  mutating func startHistoryLoad(_ watch: StoreWatchID) -> WatchCreateRequest? {
+    historyLoadRequest(after: max(0, (historyLoader?.end ?? 0) - limits.pastRevisions), watch)
   }
 
-  private mutating func backfillRequest(
+  private mutating func historyLoadRequest(
     after revision: Int64, _ watch: StoreWatchID
   ) -> WatchCreateRequest? {
-    let request = past?.begin(after: revision, watch)
-    if request == nil { finishBackfill() }
+    let request = historyLoader?.begin(after: revision, watch)
+    if request == nil { finishHistoryLoad() }
     return request
   }
 
-  private mutating func finishBackfill() {
-    if let past { window.prepend(with: past.window, upTo: past.end) }
-    past = nil
+  private mutating func finishHistoryLoad() {
+    if let historyLoader {
+      recentChanges.prepend(with: historyLoader.loadedChanges, upTo: historyLoader.end)
+    }
+    historyLoader = nil
   }
 
   /// The watch that updates the cache.
   var watch: StoreWatchID? { informer.watch }
 
-  var backfillWatch: StoreWatchID? { past?.informer.watch }
+  var historyLoadWatch: StoreWatchID? { historyLoader?.informer.watch }
 
   /// Handles a delivery of past changes. If the oldest ones were compacted, returns a request to
   /// watch the rest under the ID `watch`.
@@ -197,14 +201,14 @@ struct WatchCache: Sendable {
   ) -> WatchCreateRequest? {
     switch delivery {
     case .events(let revision, let events):
-      past?.apply(events, upTo: revision, view, now: now)
-      if past?.isFinished == true { finishBackfill() }
+      historyLoader?.apply(events, upTo: revision, view, now: now)
+      if historyLoader?.isFinished == true { finishHistoryLoad() }
       return nil
     // A compaction keeps the state at `oldest` but not the one before it, so previous values are
     // available only from the next revision.
-    case .compacted(let oldest): return backfillRequest(after: oldest, watch)
+    case .compacted(let oldest): return historyLoadRequest(after: oldest, watch)
     case .ended:
-      past = nil
+      historyLoader = nil
       return nil
     }
   }

@@ -12,18 +12,18 @@ struct WatchHistoryLoader: Sendable {
   /// The revision of the list, which is the last revision to load.
   let end: Int64
   /// The changes that were read so far, up to `informer.revision`.
-  private(set) var window: RecentChangeBuffer
+  private(set) var loadedChanges: RecentChangeBuffer
   private(set) var informer = Informer(KeyCollection.registry.prefix)
   /// The latest loaded version of each object, which is usually the old version in its next change.
   private var versions: [ObjectKey: CachedObjectChange.Version] = [:]
   /// The ResourceQuotas that changed at revision `end`.
   private let quotas: [StoredObject]
-  private var subtrees = SharedSubtrees.forAPIObjects
+  private var subtrees = SubtreeInterner.forAPIObjects
 
   /// Creates a reader that fills the empty `window`. `view` must be the list at revision `end`.
   init(upTo end: Int64, _ view: ClusterView, into window: RecentChangeBuffer) {
     self.end = end
-    self.window = window
+    self.loadedChanges = window
     quotas = view.objects(.resourceQuota).filter { $0.modRevision == end }
   }
 
@@ -32,10 +32,10 @@ struct WatchHistoryLoader: Sendable {
   /// Returns nil if there are no revisions between `revision` and `end`.
   mutating func begin(after revision: Int64, _ watch: StoreWatchID) -> WatchCreateRequest? {
     guard revision < end else {
-      window.restart(at: end, quotas: quotas)
+      loadedChanges.restart(at: end, quotas: quotas)
       return nil
     }
-    window.restart(at: revision)
+    loadedChanges.restart(at: revision)
     versions = [:]
     let request = informer.startReplay(after: revision, watch)
     informer.requireRevision(end)
@@ -56,7 +56,7 @@ struct WatchHistoryLoader: Sendable {
       }
       versions[key] = new
       guard old != nil || new != nil else { continue }
-      window.append(CachedObjectChange(key, revision: change.revision, old: old, new: new))
+      loadedChanges.append(CachedObjectChange(key, revision: change.revision, old: old, new: new))
     }
   }
 

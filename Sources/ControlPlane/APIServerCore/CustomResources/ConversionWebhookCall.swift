@@ -24,7 +24,7 @@ struct ConversionWebhookCall: Sendable {
   ) throws(APIStatus) {
     self.objects = objects
     self.apiVersion = apiVersion
-    uid = ObjectNames.generateUID(&random)
+    uid = ObjectNameGenerator.generateUID(&random)
     let webhook = definition.webhook ?? JSONObject()
     var call: OutboundCall
     do throws(WebhookCallError) {
@@ -114,7 +114,7 @@ struct ConversionWebhookCall: Sendable {
     for name in ["labels", "annotations"] {
       restored[name] = meta?[name]?.object.flatMap { $0.isEmpty ? nil : .object($0) }
       guard restored[name] != before?[name] else { continue }
-      let errors = MetadataCheck.errors(in: name, of: restored)
+      let errors = ConvertedMetadataValidator.errors(in: name, of: restored)
       if let first = errors.first { throw conversionError("returned invalid metadata: \(first)") }
     }
     var result = converted
@@ -145,7 +145,7 @@ extension ConversionWebhookCall {
   }
 
   /// Returns the original objects, each with its converted value.
-  func convertedStates(_ originals: [ObjectAtRevision], in shellResponse: ShellResponse)
+  func convertedObjectsAtRevision(_ originals: [ObjectAtRevision], in shellResponse: ShellResponse)
     throws(APIStatus) -> [ObjectAtRevision]
   {
     zip(originals, try convertedObjects(in: shellResponse)).map { state, object in

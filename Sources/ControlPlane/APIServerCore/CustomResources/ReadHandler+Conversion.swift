@@ -6,7 +6,7 @@ import Schemas
 /// A get or a list that has its objects, and waits until a webhook has converted them.
 struct PendingRead: Sendable {
   let custom: CustomKindVersion
-  var states: [ObjectAtRevision]
+  var objectsAtRevision: [ObjectAtRevision]
   /// Builds the response from the converted objects.
   let finish: @Sendable ([ObjectAtRevision]) throws(APIStatus) -> HandlerAction
   /// The objects before this index are already in the requested version or are being converted.
@@ -23,7 +23,7 @@ extension ReadHandler {
     finish: @escaping @Sendable ([ObjectAtRevision]) throws(APIStatus) -> HandlerAction
   ) throws(APIStatus) -> HandlerAction {
     try convertNextBatch(
-      PendingRead(custom: custom, states: states, finish: finish), &exchange, serving)
+      PendingRead(custom: custom, objectsAtRevision: states, finish: finish), &exchange, serving)
   }
 
   /// Continues a read with the webhook's response. Returns nil if the read is not waiting for one.
@@ -34,9 +34,9 @@ extension ReadHandler {
       let shellResponse = exchange.shellResponse(to: conversion.shellRequest)
     else { return nil }
     do throws(APIStatus) {
-      let converted = try conversion.convertedStates(
-        indexes.map { read.states[$0] }, in: shellResponse)
-      for (position, state) in zip(indexes, converted) { read.states[position] = state }
+      let converted = try conversion.convertedObjectsAtRevision(
+        indexes.map { read.objectsAtRevision[$0] }, in: shellResponse)
+      for (position, state) in zip(indexes, converted) { read.objectsAtRevision[position] = state }
     } catch {
       // Respond instead of throwing, because a thrown error would cause a retry with a newer cache.
       return .respond(error.response)
@@ -49,17 +49,18 @@ extension ReadHandler {
   ) throws(APIStatus) -> HandlerAction {
     var indexes: [Int] = []
     var bytes = 0
-    while read.next < read.states.count, indexes.count < ConversionWebhookCall.objectsMax,
+    while read.next < read.objectsAtRevision.count,
+      indexes.count < ConversionWebhookCall.objectsMax,
       bytes < ConversionWebhookCall.bytesMax
     {
-      if read.states[read.next].needsWebhook(for: read.custom) {
+      if read.objectsAtRevision[read.next].needsWebhook(for: read.custom) {
         indexes.append(read.next)
-        bytes += read.states[read.next].value.count
+        bytes += read.objectsAtRevision[read.next].value.count
       }
       read.next += 1
     }
-    guard !indexes.isEmpty else { return try read.finish(read.states) }
-    let states = read.states
+    guard !indexes.isEmpty else { return try read.finish(read.objectsAtRevision) }
+    let states = read.objectsAtRevision
     let conversion = try ConversionWebhookCall(
       indexes.map { states[$0] }, to: read.custom, in: serving.view,
       seed: exchange.id.number &+ UInt64(serving.instant.nanoseconds))

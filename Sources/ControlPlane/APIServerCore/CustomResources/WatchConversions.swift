@@ -13,7 +13,7 @@ struct WatchConversions: Sendable {
   /// The next objects or changes of a watch, as many as fit in one webhook call.
   struct Batch {
     private(set) var count = 0
-    fileprivate var states: [ObjectAtRevision] = []
+    fileprivate var objectsAtRevision: [ObjectAtRevision] = []
     private var bytes = 0
 
     init(_ objects: ArraySlice<StoredObject>, _ scope: ListWatchScope) {
@@ -41,11 +41,12 @@ struct WatchConversions: Sendable {
     }
 
     private var isFull: Bool {
-      states.count >= ConversionWebhookCall.objectsMax || bytes >= ConversionWebhookCall.bytesMax
+      objectsAtRevision.count >= ConversionWebhookCall.objectsMax
+        || bytes >= ConversionWebhookCall.bytesMax
     }
 
     private mutating func add(_ state: ObjectAtRevision) {
-      states.append(state)
+      objectsAtRevision.append(state)
       bytes += state.value.count
     }
   }
@@ -63,7 +64,7 @@ struct WatchConversions: Sendable {
   mutating func conversionRequest(
     for batch: Batch, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) -> ShellRequest? {
-    let needed = batch.states.filter { $0.needsWebhook(for: custom) }
+    let needed = batch.objectsAtRevision.filter { $0.needsWebhook(for: custom) }
     let texts = Set(needed.map(\.value))
     converted = converted.filter { texts.contains($0.key) }
     let missing = needed.filter { converted[$0.value] == nil }
@@ -75,13 +76,15 @@ struct WatchConversions: Sendable {
 
   mutating func record(_ shellResponse: ShellResponse) throws(APIStatus) {
     guard let (states, conversion) = inFlight.take() else { return }
-    for (stored, state) in zip(states, try conversion.convertedStates(states, in: shellResponse)) {
+    for (stored, state) in zip(
+      states, try conversion.convertedObjectsAtRevision(states, in: shellResponse))
+    {
       converted[stored.value] = state.value
     }
   }
 
   /// Returns an object of the last batch, converted to the watch's API version.
-  func convertedState(_ state: ObjectAtRevision) -> ObjectAtRevision {
+  func convertedObject(_ state: ObjectAtRevision) -> ObjectAtRevision {
     converted[state.value].map { ObjectAtRevision(state.key, $0, revision: state.revision) }
       ?? state
   }

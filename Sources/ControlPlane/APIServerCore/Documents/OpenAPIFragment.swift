@@ -58,7 +58,7 @@ struct OpenAPIFragment: Sendable {
 }
 
 extension CustomResource {
-  private final class OpenAPIPartCache: Sendable {
+  private final class OpenAPIFragmentCache: Sendable {
     let cache = Guarded<[OpenAPIFragment.Format: OpenAPIFragment]>([:])
   }
 
@@ -73,15 +73,15 @@ extension CustomResource {
 
   /// Returns this CRD's OpenAPI paths and schemas. The result is created on first use and cached
   /// until the CRD changes.
-  func openAPIPart(_ form: OpenAPIFragment.Format) -> OpenAPIFragment {
-    derivedValues.value { OpenAPIPartCache() }.cache.withLock { cache in
-      let part = cache[form] ?? makeOpenAPIPart(form)
+  func openAPIFragment(_ form: OpenAPIFragment.Format) -> OpenAPIFragment {
+    derivedValues.value { OpenAPIFragmentCache() }.cache.withLock { cache in
+      let part = cache[form] ?? makeOpenAPIFragment(form)
       cache[form] = part
       return part
     }
   }
 
-  private func makeOpenAPIPart(_ form: OpenAPIFragment.Format) -> OpenAPIFragment {
+  private func makeOpenAPIFragment(_ form: OpenAPIFragment.Format) -> OpenAPIFragment {
     let requestedVersion: String? = if case .v3(let version) = form { version } else { nil }
     let style = CustomKindSchema(schemas: requestedVersion == nil ? .v2 : .v3)
     var (paths, schemas) = (JSONObject(), JSONObject())

@@ -42,7 +42,7 @@ struct OpenAPISchemas: Sendable {
     if let text = SchemaDescriptions.kubernetes.typeDescription(type.name) {
       object["description"] = .string(text)
     }
-    switch type.form {
+    switch type.jsonForm {
     case .fields: addFields(of: type, to: &object)
     case .quantity where version == .v3: object["oneOf"] = [["type": "string"], ["type": "number"]]
     case .intOrString:
@@ -181,7 +181,7 @@ struct OpenAPISchemas: Sendable {
       guard seen.insert(name).inserted, let type = Schema.kubernetes.type(name) else { continue }
       found.append(type)
       for field in type.fields { open += Self.referencedTypeNames(in: field.type) }
-      if type.form == .schemaOrSchemas { open.append("apiextensions.v1.JSONSchemaProps") }
+      if type.jsonForm == .schemaOrSchemas { open.append("apiextensions.v1.JSONSchemaProps") }
     }
     return found.sorted { $0.name < $1.name }
   }

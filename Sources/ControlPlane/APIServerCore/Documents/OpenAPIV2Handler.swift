@@ -40,7 +40,7 @@ enum OpenAPIV2Handler {
     let custom = types.customGroups.flatMap(types.definitions)
     let tag = Bytes("\"\(own.hash)-\(CustomResource.hash(of: custom))\"")
     return exchange.conditionalResponse(type, tag: tag, caching: "no-cache, private") {
-      document([own.part] + custom.map { $0.openAPIPart(form) }, form)
+      document([own.part] + custom.map { $0.openAPIFragment(form) }, form)
     }
   }
 
@@ -50,10 +50,10 @@ enum OpenAPIV2Handler {
       parts, form, title: "Kubernetes", version: "v\(KubernetesVersion.short)")
   }
 
-  private static let json = builtInPart(.v2)
-  private static let protobuf = builtInPart(.v2Protobuf)
+  private static let json = builtInFragment(.v2)
+  private static let protobuf = builtInFragment(.v2Protobuf)
 
-  private static func builtInPart(_ form: OpenAPIFragment.Format) -> (
+  private static func builtInFragment(_ form: OpenAPIFragment.Format) -> (
     part: OpenAPIFragment, hash: String
   ) {
     var paths = JSONObject()

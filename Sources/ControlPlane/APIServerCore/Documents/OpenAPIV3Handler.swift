@@ -106,15 +106,15 @@ enum OpenAPIV3Handler {
       $0.definition.versions.contains { $0.name == version && $0.scale != nil }
     }
     return OpenAPIFragment.document(
-      custom.map { $0.openAPIPart(form) } + [isScaled ? metaAndScale : meta], form,
+      custom.map { $0.openAPIFragment(form) } + [isScaled ? metaAndScale : meta], form,
       title: "Kubernetes CRD Swagger", version: "v0.1.0")
   }
 
-  private static let meta = sharedTypesPart([])
-  private static let metaAndScale = sharedTypesPart(["autoscaling.v1.Scale"])
+  private static let meta = sharedTypesFragment([])
+  private static let metaAndScale = sharedTypesFragment(["autoscaling.v1.Scale"])
 
   /// Returns the part with the built-in types that custom kinds refer to.
-  private static func sharedTypesPart(_ more: [String]) -> OpenAPIFragment {
+  private static func sharedTypesFragment(_ more: [String]) -> OpenAPIFragment {
     let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
     return OpenAPIFragment(
       paths: JSONObject(), schemas: OpenAPIFragment.schemas(of: names + more, .v3), .v3(version: "")

@@ -23,7 +23,7 @@ extension APICore {
     }
     guard Self.isExpensive(exchange) else { return true }
     let claim = flows.flowIdentity(of: exchange.id)
-    guard sliceHolder.take() == exchange.id || sharing.isFree else {
+    guard timeSliceHolder.take() == exchange.id || sharing.isFree else {
       sharing.enqueue(exchange.id, claim)
       return false
     }
@@ -49,22 +49,22 @@ extension APICore {
   /// Queues a partly scanned list request for its next time slice.
   mutating func requeue(selecting selection: IncrementalListScan, _ id: RequestID) {
     cache.labels.requestIndex(selection.scope, now: now.instant)
-    exchanges[id]?.selection = selection
+    exchanges[id]?.listScan = selection
     let claim = flows.flowIdentity(of: id)
     sharing.enqueue(id, claim)
-    sharing.chargeCost(FairWorkScheduler.sliceCost, to: claim)
+    sharing.chargeCost(FairWorkScheduler.timeSliceCost, to: claim)
   }
 
   /// Sends one slice of a list or of a watch's initial objects. The next slice queues behind other
   /// requests.
   mutating func sendNextResponseBatch(of id: RequestID) {
     let claim = flows.flowIdentity(of: id)
-    if let effects = hub.sendInitialObjectBatch(of: id, now, in: cache) {
-      sharing.chargeCost(FairWorkScheduler.sliceCost, to: claim)
+    if let effects = watchDispatcher.sendInitialObjectBatch(of: id, now, in: cache) {
+      sharing.chargeCost(FairWorkScheduler.timeSliceCost, to: claim)
       return emit(effects)
     }
     if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
-    guard let slice = lists.encodeNextBatch(id, &hub.messages) else { return }
+    guard let slice = lists.encodeNextBatch(id, &watchDispatcher.messages) else { return }
     if slice.hasMore { sharing.enqueue(id, claim) }
     sharing.chargeCost(slice.cost, to: claim)
     emit(slice.effects)
@@ -80,9 +80,9 @@ extension APICore {
       } else if let id = flows.dispatchNextRequest(now: now.instant) {
         runRequestHandlers(id)
       } else if let id = sharing.nextRequest() {
-        sliceHolder = id
+        timeSliceHolder = id
         if isAwaitingResponse(id) { runRequestHandlers(id) } else { sendNextResponseBatch(of: id) }
-        sliceHolder = nil
+        timeSliceHolder = nil
       } else {
         return
       }

@@ -9,7 +9,7 @@ import Base
 /// round-robin.
 struct FairWorkScheduler: Sendable {
   /// The cost of one time slice, which is also the budget of one event loop iteration.
-  static let sliceCost = 128
+  static let timeSliceCost = 128
   /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100
 
@@ -37,7 +37,7 @@ struct FairWorkScheduler: Sendable {
   var isDue: Bool { waitingCount > 0 }
 
   /// Whether work may run immediately: nothing is waiting and the iteration has budget left.
-  var isFree: Bool { waitingCount == 0 && spent < Self.sliceCost }
+  var isFree: Bool { waitingCount == 0 && spent < Self.timeSliceCost }
 
   mutating func beginIteration() {
     spent = 0
@@ -57,7 +57,7 @@ struct FairWorkScheduler: Sendable {
   /// Returns the next request to work on, or nil if none is waiting or the iteration's budget is
   /// used.
   mutating func nextRequest() -> RequestID? {
-    guard waitingCount > 0, spent < Self.sliceCost else { return nil }
+    guard waitingCount > 0, spent < Self.timeSliceCost else { return nil }
     let starts = levels.compactMap { $1.order.isEmpty ? nil : ($1.start, $0) }
     guard let (start, name) = starts.min(by: <), var level = levels.removeValue(forKey: name),
       let flow = level.order.popFirst(), let id = level.flows[flow]?.popFirst()

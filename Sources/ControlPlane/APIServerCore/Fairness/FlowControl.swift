@@ -251,7 +251,7 @@ struct FlowControl: Sendable {
     case .unseated: break
     case .seated:
       levels[ticket.schema.level]?.usedSeats -= 1
-      metrics[ticket.schema].seated -= 1
+      metrics[ticket.schema].executing -= 1
     case .queued(let queue, _):
       levels[ticket.schema.level]?.remove(id, from: queue)
       waitingCount -= 1

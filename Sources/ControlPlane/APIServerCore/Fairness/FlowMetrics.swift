@@ -27,7 +27,7 @@ struct FlowMetrics: Sendable {
 
   struct SchemaMetrics: Sendable {
     var waiting = 0
-    var seated = 0
+    var executing = 0
     var rejected: [RejectionReason: Int] = [:]
     fileprivate var dispatched = 0
     fileprivate var waitSeconds = 0.0
@@ -36,7 +36,7 @@ struct FlowMetrics: Sendable {
 
     mutating func recordDispatched(after wait: Duration) {
       let seconds = Double(wait.nanoseconds) / 1e9
-      seated += 1
+      executing += 1
       dispatched += 1
       waitSeconds += seconds
       if let bucket = FlowMetrics.bounds.firstIndex(where: { seconds <= $0 }) { waits[bucket] += 1 }
@@ -54,7 +54,7 @@ struct FlowMetrics: Sendable {
   /// Removes the metrics of deleted schemas that have no requests left.
   mutating func retain(only schemas: [FlowSchema]) {
     let retained = Set(schemas.map(Labels.init))
-    rows = rows.filter { retained.contains($0) || $1.waiting + $1.seated > 0 }
+    rows = rows.filter { retained.contains($0) || $1.waiting + $1.executing > 0 }
   }
 
   /// Returns the metrics in the Prometheus text format, with the nominal seats of each level.
@@ -72,8 +72,8 @@ struct FlowMetrics: Sendable {
     let families: [(name: String, type: String, help: String, lines: [String])] = [
       (
         "current_executing_requests", "gauge", "Number of executing requests.",
-        sampleLines(\.seated)
-      ), ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.seated)),
+        sampleLines(\.executing)
+      ), ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.executing)),
       ("current_inqueue_requests", "gauge", "Number of queued requests.", sampleLines(\.waiting)),
       (
         "dispatched_requests_total", "counter", "Number of dispatched requests.",

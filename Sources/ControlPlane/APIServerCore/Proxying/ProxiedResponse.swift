@@ -2,7 +2,7 @@ public import Base
 public import HTTP
 
 /// Relays a pod's response, whatever its status, and rewrites its links to point through the proxy.
-public struct ProxiedResponse: RelayedResponse {
+public struct ProxiedResponse: UpstreamResponseConverter {
   /// An HTML page is buffered up to this size. A larger one is relayed with its links unchanged.
   static let pageBytesMax = 4 << 20
 

@@ -4,7 +4,7 @@ import Objects
 /// not block other requests.
 public struct IncrementalListScan: Sendable {
   /// The number of objects in one slice. Matching an object may require parsing it.
-  static let sliceCount = 512
+  static let batchSize = 512
 
   let scope: ListWatchScope
   let revision: Int64
@@ -25,11 +25,11 @@ public struct IncrementalListScan: Sendable {
   var isDone: Bool { hasMore || rest.isEmpty }
 
   mutating func scanNextBatch() {
-    for object in rest.prefix(Self.sliceCount) where scope.selector.matches(object) {
+    for object in rest.prefix(Self.batchSize) where scope.selector.matches(object) {
       hasMore = limit > 0 && found.count == limit
       if hasMore { return }
       found.append(object)
     }
-    rest = rest.dropFirst(Self.sliceCount)
+    rest = rest.dropFirst(Self.batchSize)
   }
 }

@@ -36,10 +36,10 @@ enum ListResponseItems: Sendable {
 /// requests nor is held in memory completely.
 public struct ListStream: Sendable {
   /// The maximum size of a slice. A list that fits in one is sent as a single response.
-  static let sliceBytesMax = 128 << 10
+  static let batchBytesMax = 128 << 10
   /// The maximum number of items in a slice. It is limited separately, because table rows are
   /// expensive to build relative to their size.
-  static let sliceItemsMax = 128
+  static let batchItemsMax = 128
 
   private var representation: ResponseFormat
   let kind: Kind
@@ -70,7 +70,7 @@ public struct ListStream: Sendable {
       }
   }
 
-  var states: [ObjectAtRevision] {
+  var objectsAtRevision: [ObjectAtRevision] {
     switch items {
     case .objects(let objects): objects.compactMap(ObjectAtRevision.init)
     case .states(let states): Array(states)
@@ -113,7 +113,7 @@ public struct ListStream: Sendable {
       writeListStart(&buffer)
     }
     var items = 0
-    while items < Self.sliceItemsMax, buffer.count < Self.sliceBytesMax {
+    while items < Self.batchItemsMax, buffer.count < Self.batchBytesMax {
       guard let state = rest.popFirst() else { break }
       writeItem(state, &buffer)
       writtenCount += 1
@@ -130,7 +130,7 @@ public struct ListStream: Sendable {
   /// never held in memory. Returns nil in the first pass if an object has no protobuf form.
   private mutating func nextProtobufChunk(_ messages: inout ProtobufMessageCache) -> Chunk? {
     var (chunk, buffer, cachedCount) = (Chunk(), ByteBuffer(), 0)
-    while buffer.count < Self.sliceBytesMax, chunk.cost < Self.sliceItemsMax {
+    while buffer.count < Self.batchBytesMax, chunk.cost < Self.batchItemsMax {
       guard let state = rest.popFirst() else {
         chunk.isLast = hasStarted
         if hasStarted { buffer.write(ProtobufObject.envelopeEnd); break }
@@ -162,7 +162,7 @@ public struct ListStream: Sendable {
       let head = ProtobufObject.message(
         for: list.json.bytes, apiVersion: list.apiVersion, kind: list.kind)
     else { return false }
-    buffer.reserve(min(protobufLength, Self.sliceBytesMax) + 256)
+    buffer.reserve(min(protobufLength, Self.batchBytesMax) + 256)
     buffer.write(
       ProtobufObject.envelopeStart(
         length: head.count + protobufLength, apiVersion: list.apiVersion, kind: list.kind))
@@ -172,13 +172,13 @@ public struct ListStream: Sendable {
 
   // MARK: - Layouts
 
-  private enum Layout {
+  private enum TextFormat {
     case compact
     case indented
     case yaml
   }
 
-  private var layout: Layout {
+  private var layout: TextFormat {
     switch representation.encoding {
     case .json: representation.isPretty ? .indented : .compact
     case .yaml: .yaml

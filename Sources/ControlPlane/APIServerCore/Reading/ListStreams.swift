@@ -19,7 +19,7 @@ struct ListStreams: Sendable {
     var effects: [APICore.Effect] = []
     /// Whether the list queues for its next slice immediately.
     var hasMore: Bool
-    /// The work that was done. A full slice costs `FairWorkScheduler.sliceCost`.
+    /// The work that was done. A full slice costs `FairWorkScheduler.timeSliceCost`.
     let cost: Int
   }
 

@@ -21,7 +21,8 @@ extension ReadHandler {
     guard let custom = scope.kind.custom, custom.definition.webhook != nil,
       case .list(let stream) = verdict
     else { return verdict }
-    return try respondAfterConversion(stream.states, to: custom, &exchange, serving) { states in
+    return try respondAfterConversion(stream.objectsAtRevision, to: custom, &exchange, serving) {
+      states in
       .list(stream.replacingItems(states.filter(scope.selector.fields.matchesCustomFields)))
     }
   }
@@ -33,7 +34,7 @@ extension ReadHandler {
     let representation = try ResponseFormat(exchange, of: .list)
     let list = ListParameters(
       scope: scope, representation: representation, limit: max(0, options.limit))
-    if let selection = exchange.selection.take() { return list.scanNextBatch(selection, serving) }
+    if let selection = exchange.listScan.take() { return list.scanNextBatch(selection, serving) }
     if !options.continueText.isEmpty {
       return try continueList(list, options, &exchange, serving)
     }
@@ -156,7 +157,7 @@ struct ListParameters: Sendable {
     for (offset, value) in page.kvs.enumerated() {
       progress.from = Bytes(value.key.array + [0])
       guard case .object(let key)? = StoreKey(value.key) else { continue }
-      guard let state = try ReadHandler.decodeState(value, key, serving.view) else { continue }
+      guard let state = try ReadHandler.decodeObject(value, key, serving.view) else { continue }
       if !scope.selector.isEverything {
         guard let object = state.object, scope.selector.matches(object) else { continue }
       }

@@ -64,7 +64,7 @@ enum ReadHandler {
     case .latest:
       if case .range(let response)? = exchange.lastResult {
         state = try response.kvs.first.flatMap { value throws(APIStatus) in
-          try self.decodeState(value, key, serving.view)
+          try self.decodeObject(value, key, serving.view)
         }
       } else if serving.isReady, exchange.storeRevision == nil {
         // One store read gives all concurrent requests the revision that the cache must reach.
@@ -92,7 +92,7 @@ enum ReadHandler {
     }
     let (kind, now) = (aspect == .scale ? Scale.kind : version, serving.now)
     guard let custom = version.custom else {
-      let shown = responseState(state, as: aspect, serving)
+      let shown = responseObject(state, as: aspect, serving)
       return .respond(representation.response(.ok, shown, as: kind, now: now))
     }
     guard aspect == .scale || custom.definition.webhook != nil else {
@@ -101,7 +101,7 @@ enum ReadHandler {
     return try respondAfterConversion([state], to: custom, &exchange, serving) {
       states throws(APIStatus) in
       let state =
-        aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
+        aspect == .scale ? try Scale.scaleObject(of: states[0], custom, version) : states[0]
       return .respond(representation.response(.ok, state, as: kind, now: now))
     }
   }
@@ -116,7 +116,7 @@ enum ReadHandler {
     return aspect
   }
 
-  private static func responseState(
+  private static func responseObject(
     _ state: ObjectAtRevision, as aspect: ObjectPart, _ serving: ServerContext
   ) -> ObjectAtRevision {
     switch aspect {
@@ -131,7 +131,7 @@ enum ReadHandler {
   }
 
   /// Decodes a stored value, unless the cache already has it. Throws 500 if it is unreadable.
-  static func decodeState(
+  static func decodeObject(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) throws(APIStatus) -> ObjectAtRevision? {
     if let known = view[key], known.modRevision == value.modRevision {

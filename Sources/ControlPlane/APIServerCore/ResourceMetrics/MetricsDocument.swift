@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// One NodeMetrics or PodMetrics.
-struct MetricsItem {
+struct NodeOrPodMetrics {
   /// The object without its kind.
   let json: JSONObject
   let cells: [String]
@@ -44,7 +44,7 @@ struct MetricsDocument {
     ]
   }
 
-  func objectJSON(_ item: MetricsItem) -> JSONValue {
+  func objectJSON(_ item: NodeOrPodMetrics) -> JSONValue {
     switch representation.form {
     case .full: fullObjectJSON(item)
     case .partial(let version): partialMetadataJSON(item, version)
@@ -52,7 +52,7 @@ struct MetricsDocument {
     }
   }
 
-  func listJSON(_ items: [MetricsItem]) -> JSONValue {
+  func listJSON(_ items: [NodeOrPodMetrics]) -> JSONValue {
     switch representation.form {
     case .full:
       [
@@ -68,7 +68,7 @@ struct MetricsDocument {
     }
   }
 
-  private func fullObjectJSON(_ item: MetricsItem) -> JSONValue {
+  private func fullObjectJSON(_ item: NodeOrPodMetrics) -> JSONValue {
     let type: [JSONObject.Member] = [
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "apiVersion", value: .string(kind.apiVersion)),
@@ -76,14 +76,14 @@ struct MetricsDocument {
     return .object(JSONObject(type + item.json.members))
   }
 
-  private func partialMetadataJSON(_ item: MetricsItem, _ version: String) -> JSONValue {
+  private func partialMetadataJSON(_ item: NodeOrPodMetrics, _ version: String) -> JSONValue {
     [
       "kind": "PartialObjectMetadata", "apiVersion": .string("meta.k8s.io/\(version)"),
       "metadata": item.json.metadata.value,
     ]
   }
 
-  private func tableJSON(_ items: [MetricsItem], _ version: String) -> JSONValue {
+  private func tableJSON(_ items: [NodeOrPodMetrics], _ version: String) -> JSONValue {
     let rows = items.map { item -> JSONValue in
       let cells = JSONValue.array(item.cells.map(JSONValue.string))
       return switch representation.rowObject {

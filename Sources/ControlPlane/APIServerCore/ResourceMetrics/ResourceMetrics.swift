@@ -27,7 +27,7 @@ enum ResourceMetrics {
     let items = subjects.compactMap { subject in
       // Use only the usage that the pod's own node reports, because a node is not trusted to report
       // on other pods.
-      usage[nodeName(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
+      usage[nodeName(of: subject)].flatMap { NodeOrPodMetrics(subject, on: $0, now: serving.now) }
     }
     if !isList, items.isEmpty { throw metricsNotFound(kind, requested) }
     let document = MetricsDocument(kind: kind, representation: representation)

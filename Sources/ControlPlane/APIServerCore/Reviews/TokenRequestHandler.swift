@@ -36,7 +36,7 @@ enum TokenRequestHandler {
     let now = serving.now.milliseconds / 1000
     var claims = ServiceAccountClaims(
       issuer: serving.settings.issuer, audiences: spec.audiences, from: now, until: now + seconds,
-      id: ObjectNames.generateUID(&context.random), namespace: requested.namespace,
+      id: ObjectNameGenerator.generateUID(&context.random), namespace: requested.namespace,
       account: .init(account))
     let reference = spec.boundObjectRef
     if let reference { try bindClaims(&claims, to: reference, serving.view) }

@@ -2,7 +2,7 @@ public import Base
 public import HTTP
 
 /// Relays a log from a node agent, and converts the agent's errors to a Status.
-public struct NodeAgentResponse: RelayedResponse {
+public struct NodeAgentResponse: UpstreamResponseConverter {
   /// The maximum size of an error body that is retained.
   private static let errorBodyBytesMax = 50_000
 

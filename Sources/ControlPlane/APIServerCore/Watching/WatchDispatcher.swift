@@ -13,8 +13,8 @@ import Schemas
 /// the others.
 struct WatchDispatcher: Sendable {
   /// The maximum bytes for one lagging watch in one loop iteration.
-  private static let sliceBytesMax = 64 << 10
-  private static let sliceChangesMax = 4096
+  private static let batchBytesMax = 64 << 10
+  private static let batchChangesMax = 4096
   /// Up to this many initial objects are sent without waiting for a time slice.
   private static let fewObjectsMax = 16
   static let bookmarkPeriod = Duration.seconds(60)
@@ -23,8 +23,8 @@ struct WatchDispatcher: Sendable {
 
   private struct Watcher: Sendable {
     let id: RequestID
-    let plan: WatchParameters
-    let style: Int
+    let parameters: WatchParameters
+    let encodingID: Int
     var deadline: Instant
     var phase: Phase
     /// Changes up to this revision are not sent, because the client already has them.
@@ -82,7 +82,7 @@ struct WatchDispatcher: Sendable {
   /// Returns false if the watch resumes from a revision older than the retained changes.
   func canStart(_ plan: WatchParameters, in cache: WatchCache) -> Bool {
     guard case .after(let revision) = plan.start else { return true }
-    return cache.window.resumePoint(after: revision, of: plan.scope.kind) != nil
+    return cache.recentChanges.resumePoint(after: revision, of: plan.scope.kind) != nil
   }
 
   mutating func openWatch(
@@ -99,11 +99,12 @@ struct WatchDispatcher: Sendable {
       let objects = HeartbeatLease.withRenewTime(
         plan.scope.candidates(in: cache.view, cache.labels), of: plan.scope.kind, in: cache.view,
         now: now.wall)
-      phase = .objects(objects, marksEnd: marksEnd, then: cache.window.end)
-    case .now: phase = .lagging(cache.window.end)
+      phase = .objects(objects, marksEnd: marksEnd, then: cache.recentChanges.end)
+    case .now: phase = .lagging(cache.recentChanges.end)
     case .after(let revision):
-      guard let resumed = cache.window.resumePoint(after: revision, of: plan.scope.kind) else {
-        let status = Self.tooOldError(revision, cache.window)
+      guard let resumed = cache.recentChanges.resumePoint(after: revision, of: plan.scope.kind)
+      else {
+        let status = Self.tooOldError(revision, cache.recentChanges)
         effects.append(.body(id, style.encodeError(status), isLast: false))
         effects.append(.body(id, Bytes(), isLast: true))
         return effects
@@ -115,7 +116,7 @@ struct WatchDispatcher: Sendable {
     let slot = freeSlots.popLast() ?? watchers.count
     if slot == watchers.count { watchers.append(nil) }
     var watcher = Watcher(
-      id: id, plan: plan, style: frames.acquireEncodingID(of: style), deadline: deadline,
+      id: id, parameters: plan, encodingID: frames.acquireEncodingID(of: style), deadline: deadline,
       phase: phase,
       after: after)
     if plan.allowsBookmarks { watcher.bookmarkDue = now.instant + Self.bookmarkPeriod }
@@ -134,8 +135,8 @@ struct WatchDispatcher: Sendable {
 
   mutating func removeWatch(_ id: RequestID) {
     guard let slot = slots.removeValue(forKey: id), let watcher = watchers[slot] else { return }
-    index.remove(id, watcher.plan.scope)
-    frames.releaseEncodingID(watcher.style)
+    index.remove(id, watcher.parameters.scope)
+    frames.releaseEncodingID(watcher.encodingID)
     pending.removeAll { $0 == slot }
     watchers[slot] = nil
     freeSlots.append(slot)
@@ -173,13 +174,13 @@ struct WatchDispatcher: Sendable {
   mutating func apply(
     _ update: WatchCache.Update, in cache: WatchCache, now: ClockReading
   ) -> [APICore.Effect] {
-    defer { nextLiveChange = cache.window.end }
+    defer { nextLiveChange = cache.recentChanges.end }
     // The intermediate changes are unknown. Clients resume from their last revision and get a 410.
     if update.isRelist { return endAllWatches() }
     var effects: [APICore.Effect] = []
-    if cache.window.first > nextLiveChange { markAllLagging() }
-    for number in max(nextLiveChange, cache.window.first)..<cache.window.end {
-      let change = cache.window[number]
+    if cache.recentChanges.first > nextLiveChange { markAllLagging() }
+    for number in max(nextLiveChange, cache.recentChanges.first)..<cache.recentChanges.end {
+      let change = cache.recentChanges[number]
       for slot in index.slots(of: change.key) {
         guard case .live? = watchers[slot]?.phase else { continue }
         if watchers[slot]?.conversions == nil {
@@ -202,7 +203,7 @@ struct WatchDispatcher: Sendable {
     else { return }
     for slot in watchers.indices {
       guard let watcher = watchers[slot],
-        watcher.plan.scope.kind.custom?.definition.object.key == old.key
+        watcher.parameters.scope.kind.custom?.definition.object.key == old.key
       else { continue }
       // A lagging watch must still receive the final deletions.
       let isLive = if case .live = watcher.phase { true } else { false }
@@ -228,11 +229,11 @@ struct WatchDispatcher: Sendable {
     _ effects: inout [APICore.Effect]
   ) {
     guard let watcher = watchers[slot], change.revision > watcher.after else { return }
-    let selector = watcher.plan.scope.selector
+    let selector = watcher.parameters.scope.selector
     let isEverything = selector.isEverything
     func objectState(_ version: CachedObjectChange.Version) -> ObjectAtRevision {
       let stored = ObjectAtRevision(change.key, version.value, revision: change.revision)
-      return watcher.conversions?.convertedState(stored) ?? stored
+      return watcher.conversions?.convertedObject(stored) ?? stored
     }
     func matchesSelector(_ version: CachedObjectChange.Version?) -> Bool {
       guard let version, !isEverything else { return version != nil }
@@ -244,7 +245,7 @@ struct WatchDispatcher: Sendable {
     guard let version = isNow ? change.new : was ? change.old : nil else { return }
     let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
     let frame = frames.frame(
-      type, number, objectState(version), style: watcher.style, columns: needsColumns(slot),
+      type, number, objectState(version), style: watcher.encodingID, columns: needsColumns(slot),
       now: now.wall)
     effects.append(.body(watcher.id, frame, isLast: false))
   }
@@ -252,7 +253,7 @@ struct WatchDispatcher: Sendable {
   /// Returns true only for the first frame of a table watch, and records that.
   private mutating func needsColumns(_ slot: Int) -> Bool {
     guard let watcher = watchers[slot], !watcher.hasSentColumns else { return false }
-    switch watcher.plan.representation.form {
+    switch watcher.parameters.representation.form {
     case .full, .partial: return false
     case .table:
       watchers[slot]?.hasSentColumns = true
@@ -304,7 +305,7 @@ struct WatchDispatcher: Sendable {
     let isExpired = watcher.deadline <= now.instant
     if let bookmarkDue = watcher.bookmarkDue, isExpired || bookmarkDue <= now.instant {
       if case .live = watcher.phase, cache.revision >= watcher.after {
-        let frame = frames[watcher.style].encodeBookmark(
+        let frame = frames[watcher.encodingID].encodeBookmark(
           at: cache.revision, marksInitialEnd: false, columns: needsColumns(due.slot))
         effects.append(.body(watcher.id, frame, isLast: false))
       }
@@ -326,14 +327,14 @@ struct WatchDispatcher: Sendable {
     switch watcher.phase {
     case .live: return
     case .objects(var rest, let marksEnd, let then):
-      let style = frames[watcher.style]
+      let style = frames[watcher.encodingID]
       var bytes = 0
-      let selector = watcher.plan.scope.selector
-      let left = max(0, rest.count - min(count, IncrementalListScan.sliceCount))
-      while bytes < Self.sliceBytesMax, rest.count > left, let object = rest.popFirst() {
+      let selector = watcher.parameters.scope.selector
+      let left = max(0, rest.count - min(count, IncrementalListScan.batchSize))
+      while bytes < Self.batchBytesMax, rest.count > left, let object = rest.popFirst() {
         guard selector.matches(object), var state = ObjectAtRevision(object) else { continue }
         if let conversions = watcher.conversions {
-          state = conversions.convertedState(state)
+          state = conversions.convertedObject(state)
           guard selector.fields.matchesCustomFields(state) else { continue }
         }
         let frame = initialFrame(of: state, slot, style, now)
@@ -351,11 +352,11 @@ struct WatchDispatcher: Sendable {
       }
       watchers[slot]?.phase = .lagging(then)
       guard watcher.conversions == nil else { return pending.append(slot) }
-      if !catchUp(slot, then..<then + Self.sliceChangesMax, cache, now, &effects) {
+      if !catchUp(slot, then..<then + Self.batchChangesMax, cache, now, &effects) {
         pending.append(slot)
       }
     case .lagging(let number):
-      let numbers = number..<number + min(count, Self.sliceChangesMax)
+      let numbers = number..<number + min(count, Self.batchChangesMax)
       if !catchUp(slot, numbers, cache, now, &effects) { pending.append(slot) }
     }
   }
@@ -376,16 +377,16 @@ struct WatchDispatcher: Sendable {
     _ effects: inout [APICore.Effect]
   ) -> Bool {
     guard let watcher = watchers[slot] else { return true }
-    guard numbers.lowerBound >= cache.window.first else {
-      failWatch(watcher, Self.tooOldError(watcher.after, cache.window), &effects)
+    guard numbers.lowerBound >= cache.recentChanges.first else {
+      failWatch(watcher, Self.tooOldError(watcher.after, cache.recentChanges), &effects)
       return true
     }
     var next = numbers.lowerBound
     var bytes = 0
-    let last = min(cache.window.end, numbers.upperBound)
-    while next < last, bytes < Self.sliceBytesMax {
-      let change = cache.window[next]
-      if watcher.plan.scope.covers(change.key) {
+    let last = min(cache.recentChanges.end, numbers.upperBound)
+    while next < last, bytes < Self.batchBytesMax {
+      let change = cache.recentChanges[next]
+      if watcher.parameters.scope.covers(change.key) {
         let before = effects.count
         sendChange(slot, next, change, now, &effects)
         if effects.count > before, case .body(_, let frame, _) = effects[before] {
@@ -394,7 +395,7 @@ struct WatchDispatcher: Sendable {
       }
       next += 1
     }
-    guard next == cache.window.end else {
+    guard next == cache.recentChanges.end else {
       watchers[slot]?.phase = .lagging(next)
       return false
     }
@@ -414,11 +415,11 @@ struct WatchDispatcher: Sendable {
     let batch: WatchConversions.Batch
     switch watcher.phase {
     case .live: return .max
-    case .objects(let rest, _, _): batch = .init(rest, watcher.plan.scope)
+    case .objects(let rest, _, _): batch = .init(rest, watcher.parameters.scope)
     case .lagging(let number):
-      guard number >= cache.window.first else { return .max }
-      let numbers = number..<min(cache.window.end, number + Self.sliceChangesMax)
-      batch = .init(numbers.lazy.map { cache.window[$0] }, watcher.plan.scope)
+      guard number >= cache.recentChanges.first else { return .max }
+      let numbers = number..<min(cache.recentChanges.end, number + Self.batchChangesMax)
+      batch = .init(numbers.lazy.map { cache.recentChanges[$0] }, watcher.parameters.scope)
     }
     do throws(APIStatus) {
       let seed = watcher.id.number &+ UInt64(now.instant.nanoseconds)
@@ -450,7 +451,7 @@ struct WatchDispatcher: Sendable {
   private mutating func failWatch(
     _ watcher: Watcher, _ status: APIStatus, _ effects: inout [APICore.Effect]
   ) {
-    effects.append(.body(watcher.id, frames[watcher.style].encodeError(status), isLast: false))
+    effects.append(.body(watcher.id, frames[watcher.encodingID].encodeError(status), isLast: false))
     endWatch(watcher.id, &effects)
   }
 }

@@ -155,7 +155,7 @@ struct WatchEncoding: Hashable, Sendable {
 struct WatchFrameCache: Sendable {
   private struct Key: Hashable {
     let number: Int
-    let style: Int
+    let encodingID: Int
     let type: WatchEventType
     let columns: Bool
   }
@@ -164,31 +164,33 @@ struct WatchFrameCache: Sendable {
   private static let bytesMax = 1 << 20
 
   /// Each encoding with the number of watches that use it.
-  private var styles: [Int: (style: WatchEncoding, users: Int)] = [:]
-  private var nextStyleID = 0
-  private var styleIDs: [WatchEncoding: Int] = [:]
+  private var encodings: [Int: (style: WatchEncoding, users: Int)] = [:]
+  private var nextEncodingID = 0
+  private var encodingIDs: [WatchEncoding: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
   /// Returns an ID for the encoding, which is valid until `releaseEncodingID`.
   mutating func acquireEncodingID(of style: WatchEncoding) -> Int {
-    let styleID = styleIDs[style] ?? nextStyleID
-    if styleID == nextStyleID { nextStyleID += 1 }
-    styleIDs[style] = styleID
-    styles[styleID, default: (style, 0)].users += 1
+    let styleID = encodingIDs[style] ?? nextEncodingID
+    if styleID == nextEncodingID { nextEncodingID += 1 }
+    encodingIDs[style] = styleID
+    encodings[styleID, default: (style, 0)].users += 1
     return styleID
   }
 
   /// Removes an encoding when its last watch ends, because it retains a custom kind's definition.
   mutating func releaseEncodingID(_ styleID: Int) {
-    styles[styleID]?.users -= 1
-    guard let (style, users) = styles[styleID], users == 0 else { return }
-    styles[styleID] = nil
-    styleIDs[style] = nil
+    encodings[styleID]?.users -= 1
+    guard let (style, users) = encodings[styleID], users == 0 else { return }
+    encodings[styleID] = nil
+    encodingIDs[style] = nil
   }
 
   subscript(styleID: Int) -> WatchEncoding {
-    guard let style = styles[styleID]?.style else { preconditionFailure("a watch holds its style") }
+    guard let style = encodings[styleID]?.style else {
+      preconditionFailure("a watch holds its style")
+    }
     return style
   }
 
@@ -198,7 +200,7 @@ struct WatchFrameCache: Sendable {
     _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectAtRevision, style: Int,
     columns: Bool, now: WallTime
   ) -> Bytes {
-    let key = Key(number: number, style: style, type: type, columns: columns)
+    let key = Key(number: number, encodingID: style, type: type, columns: columns)
     if let frame = frames[key] { return frame }
     let frame = self[style].encodeEvent(type, state(), columns: columns, now: now)
     if frames.count >= Self.countMax || bytes + frame.count > Self.bytesMax {

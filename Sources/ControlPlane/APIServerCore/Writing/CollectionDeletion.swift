@@ -125,7 +125,7 @@ extension WriteRequest {
         }
         do throws(APIStatus) {
           for (position, state) in zip(
-            indexes, try conversion.convertedStates(toConvert, in: shellResponse))
+            indexes, try conversion.convertedObjectsAtRevision(toConvert, in: shellResponse))
           {
             states[position] = state
           }

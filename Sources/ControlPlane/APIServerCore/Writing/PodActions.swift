@@ -95,7 +95,7 @@ extension WriteRequest {
     } catch {
       throw Self.status(of: error)
     }
-    let transaction = try makeTransaction(step.intents, guards: step.guards, manager: nil)
+    let transaction = try makeTransaction(step.intents, guards: step.preconditions, manager: nil)
     return commitBindingOrEviction(
       exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
   }

@@ -246,12 +246,12 @@ struct RequestBodyDecoder {
         + "(\(Self.truncatedBodyText(body)))")
   }
 
-  private static let summaryMax = 30
+  private static let truncatedBodyBytesMax = 30
 
   private static func truncatedBodyText(_ body: Bytes) -> String {
     guard let first = body.array.first else { return "<empty>" }
-    let shown = body.array.prefix(summaryMax)
-    let rest = body.count > summaryMax ? " ..." : ""
+    let shown = body.array.prefix(truncatedBodyBytesMax)
+    let rest = body.count > truncatedBodyBytesMax ? " ..." : ""
     if first == UInt8(ascii: "{") { return String(decoding: shown, as: UTF8.self) + rest }
     return Hex.encode(Bytes(Array(shown))) + rest
   }

@@ -16,7 +16,7 @@ enum Scale {
   }
 
   /// Throws 500 if the custom object has no replicas field.
-  static func scaleState(
+  static func scaleObject(
     of state: ObjectAtRevision, _ custom: CustomKindVersion, _ kind: Kind
   ) throws(APIStatus) -> ObjectAtRevision {
     var object = state.json(as: custom)

@@ -156,7 +156,9 @@ extension StrictFieldChecker.ExpectedType {
   fileprivate func memberType(_ name: String) -> Self? {
     switch self {
     case .type(.object(let type)):
-      guard let type = Schema.kubernetes.type(type), type.form == .fields else { return .opaque }
+      guard let type = Schema.kubernetes.type(type), type.jsonForm == .fields else {
+        return .opaque
+      }
       return type.field(name).map { .type($0.type) }
     case .type(.map(let element)): return .type(element)
     case .type, .opaque, .patch: return .opaque

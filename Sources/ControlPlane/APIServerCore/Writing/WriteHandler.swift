@@ -28,7 +28,7 @@ enum WriteHandler {
     var write = WriteRequest(
       target: target, representation: representation, serving: serving, context: context)
     try write.prepareAdmission(&exchange)
-    defer { exchange.record(write.context.admission.notes) }
+    defer { exchange.record(write.context.admission.warningsAndAnnotations) }
     do { return try dispatch(of: &write, &exchange) } catch {
       guard let pendingWebhook = write.pendingWebhook else { throw error }
       return try exchange.handleRejection(after: pendingWebhook, serving, random: &context.random)
@@ -130,7 +130,7 @@ struct WriteRequest {
     _ aspect: ObjectPart = .mainResource, _ status: StatusCode = .ok
   ) throws(APIStatus) -> HandlerAction {
     let responder = WriteResponseBuilder(
-      representation: representation, target: target, aspect: aspect, status: status,
+      representation: representation, target: target, objectPart: aspect, status: status,
       now: serving.now)
     guard !transaction.writes.isEmpty else {
       guard exchange.isFresh, let current else { return .refresh }

@@ -9,12 +9,12 @@ import ReconcilerKit
 struct WriteResponseBuilder: Sendable {
   let representation: ResponseFormat
   let target: WriteTarget
-  let aspect: ObjectPart
+  let objectPart: ObjectPart
   let status: StatusCode
   let now: WallTime
 
   func response(_ object: StoredObject) -> APIResponse {
-    guard aspect != .scale, let state = ObjectAtRevision(object) else {
+    guard objectPart != .scale, let state = ObjectAtRevision(object) else {
       return documentResponse(object.json, revision: object.modRevision)
     }
     return representation.response(status, state, as: target.served, now: now)
@@ -22,7 +22,7 @@ struct WriteResponseBuilder: Sendable {
 
   /// Returns the response for an object that a Txn writes. `revision` is 0 if it was not stored.
   func response(_ written: ObjectTransaction.WrittenObject, revision: Int64) -> APIResponse {
-    guard aspect != .scale, revision > 0 else {
+    guard objectPart != .scale, revision > 0 else {
       return documentResponse(written.json, revision: revision)
     }
     return representation.response(
@@ -31,7 +31,7 @@ struct WriteResponseBuilder: Sendable {
   }
 
   private func documentResponse(_ json: JSONObject, revision: Int64) -> APIResponse {
-    var shown = aspect.servedRepresentation(json, target)
+    var shown = objectPart.servedRepresentation(json, target)
     shown.metadata.resourceVersion = revision > 0 ? String(revision) : ""
     return representation.response(status, document: shown)
   }

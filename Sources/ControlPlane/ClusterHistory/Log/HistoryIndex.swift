@@ -27,7 +27,7 @@ struct HistoryIndex {
   struct IndexedObject {
     let key: Bytes
     fileprivate var last: Int32 = -1
-    fileprivate var digest: ObjectContentHashes?
+    fileprivate var contentHashes: ObjectContentHashes?
   }
 
   private(set) var entries: [VersionEntry] = []
@@ -69,8 +69,8 @@ struct HistoryIndex {
 
   /// The cached digest of the last version of the entry's object.
   subscript(digestOf entry: VersionEntry) -> ObjectContentHashes? {
-    get { objects[Int(entry.object)].digest }
-    set { objects[Int(entry.object)].digest = newValue }
+    get { objects[Int(entry.object)].contentHashes }
+    set { objects[Int(entry.object)].contentHashes = newValue }
   }
 
   private subscript(position: Int32) -> VersionEntry? {

@@ -7,7 +7,7 @@ import JSON
 import Objects
 
 /// A request that waits until the history has reached a revision.
-struct WaitingRequest {
+struct PendingHistoryRequest {
   enum Stage: Equatable {
     case new
     case storingPurge(StoreCallID)
@@ -25,7 +25,8 @@ extension HistoryRecorder {
   mutating func receive(_ id: RequestID, _ request: HistoryRequest) {
     let deadline = now.instant + .seconds(failure == nil ? 25 : 5)
     waiting.append(
-      WaitingRequest(id: id, request: request, deadline: deadline, revision: request.revision))
+      PendingHistoryRequest(
+        id: id, request: request, deadline: deadline, revision: request.revision))
   }
 
   mutating func respondToRequests() {
@@ -59,7 +60,7 @@ extension HistoryRecorder {
     waiting[position].revision = response.header?.revision ?? 0
   }
 
-  private mutating func response(to next: inout WaitingRequest) throws -> APIResponse? {
+  private mutating func response(to next: inout PendingHistoryRequest) throws -> APIResponse? {
     guard case .following = phase, let log, log.manifest.revision >= next.revision,
       shared.unappliedRevision == 0
     else { return nil }

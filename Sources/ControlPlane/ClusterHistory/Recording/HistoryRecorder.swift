@@ -53,7 +53,7 @@ public struct HistoryRecorder {
   var log: HistoryLog?
   var phase: Phase
   var backfill = HistoryBackfill()
-  var waiting: [WaitingRequest] = []
+  var waiting: [PendingHistoryRequest] = []
   var now: ClockReading
   var random: PRNG
   var effects: [Effect] = []

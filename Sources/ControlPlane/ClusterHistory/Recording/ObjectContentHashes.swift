@@ -22,7 +22,7 @@ struct ObjectContentHashes {
     hasher.combine(HistoryContentFilter.isFinished(object, in: collection))
     (self.text, content) = (text, hasher.finalize())
     var statusHasher = Hasher()
-    statusHasher.combine(RecordedStatus(of: object, in: collection))
+    statusHasher.combine(UndoStatusFields(of: object, in: collection))
     recordedStatus = statusHasher.finalize()
   }
 

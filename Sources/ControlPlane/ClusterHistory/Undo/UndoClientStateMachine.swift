@@ -136,7 +136,7 @@ public struct UndoClientStateMachine: Sendable {
       return requestPlan(waitingFor: isTemporary ? failures : [])
     }
     let isLast = queue.count == 1 && failures.isEmpty && plan.deferred.isEmpty
-    return .write(step, userAgent: plan.tag + (isLast ? "" : "+"))
+    return .write(step, userAgent: plan.clientName + (isLast ? "" : "+"))
   }
 
   private mutating func requestPlan(waitingFor reasons: [String]) -> Effect {

@@ -8,7 +8,7 @@ import Objects
 /// requests a new plan until none are left, so an interrupted undo continues where it stopped.
 public struct UndoPlan: Equatable, Sendable {
   public let id: Int64
-  let tag: String
+  let clientName: String
   let until: Int64
   public internal(set) var steps: [UndoStep] = []
   /// The steps that would not be safe yet. A later plan has them in `steps`.
@@ -33,7 +33,7 @@ public struct UndoPlan: Equatable, Sendable {
   public internal(set) var predictsFailure = false
 
   /// The parameters with which a request gets the next plan of the same undo.
-  public var continuation: [String: String] { ["tag": tag, "until": String(until)] }
+  public var continuation: [String: String] { ["tag": clientName, "until": String(until)] }
 
   /// The parts that users see.
   public var preview: JSONValue {
@@ -46,7 +46,7 @@ public struct UndoPlan: Equatable, Sendable {
 
   var json: JSONValue {
     [
-      "id": .number(id), "tag": .string(tag), "until": .number(until),
+      "id": .number(id), "tag": .string(clientName), "until": .number(until),
       "steps": .array(steps.map(\.json)), "deferred": .array(deferred.map(\.json)),
       "conflicts": .strings(conflicts), "notes": .strings(notes), "problems": .strings(problems),
       "terminating": .strings(terminating), "unready": .strings(unready ?? []),
@@ -62,7 +62,7 @@ extension UndoPlan {
     guard let id = json["id"]?.int64, let tag = json["tag"]?.string,
       let until = json["until"]?.int64
     else { return nil }
-    self.init(id: id, tag: tag, until: until)
+    self.init(id: id, clientName: tag, until: until)
     let (now, later) = (json["steps"]?.array ?? [], json["deferred"]?.array ?? [])
     (steps, deferred) = (now.compactMap(UndoStep.init), later.compactMap(UndoStep.init))
     guard steps.count == now.count, deferred.count == later.count else { return nil }

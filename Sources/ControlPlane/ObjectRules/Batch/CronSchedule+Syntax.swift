@@ -44,21 +44,21 @@ extension CronSchedule {
         weekdays: fields[4]))
   }
 
-  private struct Bounds {
+  private struct FieldBounds {
     let min: Int
     let max: Int
     var names: [String: Int] = [:]
   }
 
   private static let bounds = [
-    Bounds(min: 0, max: 59), Bounds(min: 0, max: 23), Bounds(min: 1, max: 31),
-    Bounds(
+    FieldBounds(min: 0, max: 59), FieldBounds(min: 0, max: 23), FieldBounds(min: 1, max: 31),
+    FieldBounds(
       min: 1, max: 12,
       names: numbersByName(
         [
           "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
         ], from: 1)),
-    Bounds(
+    FieldBounds(
       min: 0, max: 6,
       names: numbersByName(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], from: 0)),
   ]
@@ -69,7 +69,7 @@ extension CronSchedule {
 
   /// Adds one part of a field: `5`, `*`, `1-5`, `*/15`, `10-20/2`.
   private static func addFieldPart(
-    _ text: String, within bounds: Bounds, to field: inout Field
+    _ text: String, within bounds: FieldBounds, to field: inout Field
   ) throws(ParseError) {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     let ends = parts[0].split(byte: "-", omittingEmptySubsequences: false)
@@ -93,7 +93,7 @@ extension CronSchedule {
   }
 
   private static func rangeError(
-    from start: Int, to end: Int, by step: Int, _ bounds: Bounds, _ text: String
+    from start: Int, to end: Int, by step: Int, _ bounds: FieldBounds, _ text: String
   ) -> String? {
     if start < bounds.min {
       return "beginning of range (\(start)) below minimum (\(bounds.min)): \(text)"

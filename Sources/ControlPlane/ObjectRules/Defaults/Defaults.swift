@@ -67,7 +67,7 @@ public enum Defaults {
   static func defaultNodeStatus(_ object: inout JSONObject) {
     object.editMember("status") { status in
       for field in ["capacity", "allocatable"] {
-        editMember(field, of: &status, Quantities.canonicalize)
+        editMember(field, of: &status, QuantityCanonicalizer.canonicalize)
       }
       if status["allocatable"]?.object == nil, let capacity = status["capacity"] {
         status["allocatable"] = capacity

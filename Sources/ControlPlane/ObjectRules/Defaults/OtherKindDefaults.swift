@@ -49,7 +49,7 @@ enum OtherKindDefaults {
   static func defaultLimitRange(_ object: inout JSONObject) {
     object[as: CoreV1.LimitRange.self].editEach(of: \.spec.limits) { item in
       for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {
-        Defaults.editMember(field, of: &item.json, Quantities.canonicalize)
+        Defaults.editMember(field, of: &item.json, QuantityCanonicalizer.canonicalize)
       }
       guard item.type == "Container" else { return }
       for (target, source) in [
@@ -64,7 +64,7 @@ enum OtherKindDefaults {
 
   static func defaultResourceQuota(_ object: inout JSONObject) {
     Defaults.editMember("spec", of: &object) {
-      Defaults.editMember("hard", of: &$0, Quantities.canonicalize)
+      Defaults.editMember("hard", of: &$0, QuantityCanonicalizer.canonicalize)
     }
   }
 

@@ -13,7 +13,7 @@ enum PodDefaults {
       applyToContainer(&$0.json[as: CoreV1.Container.self])
     }
     spec.editEach(of: \.volumes, applyToVolume)
-    Defaults.editMember("overhead", of: &spec.json, Quantities.canonicalize)
+    Defaults.editMember("overhead", of: &spec.json, QuantityCanonicalizer.canonicalize)
     Defaults.editMember("resources", of: &spec.json, canonicalize)
     // `serviceAccount` is a deprecated alias.
     guard spec.serviceAccountName != spec.serviceAccount else { return }
@@ -29,8 +29,9 @@ enum PodDefaults {
   }
 
   static func canonicalize(resources: inout JSONObject) -> Bool {
-    let limits = Defaults.editMember("limits", of: &resources, Quantities.canonicalize)
-    return Defaults.editMember("requests", of: &resources, Quantities.canonicalize) || limits
+    let limits = Defaults.editMember("limits", of: &resources, QuantityCanonicalizer.canonicalize)
+    return Defaults.editMember("requests", of: &resources, QuantityCanonicalizer.canonicalize)
+      || limits
   }
 
   /// Returns `Always` for the tag `latest`, explicit or implied, because that image may change. A
@@ -50,7 +51,7 @@ enum PodDefaults {
       volume.image?["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
     } else {
       Defaults.editMember("emptyDir", of: &volume.json) {
-        Quantities.canonicalize("sizeLimit", of: &$0)
+        QuantityCanonicalizer.canonicalize("sizeLimit", of: &$0)
       }
     }
   }

@@ -85,7 +85,7 @@ extension Defaults {
   static func defaultPersistentVolume(_ object: inout JSONObject) {
     ConstantDefaults.persistentVolume.apply(to: &object)
     editMember("spec", of: &object) { spec in
-      editMember("capacity", of: &spec, Quantities.canonicalize)
+      editMember("capacity", of: &spec, QuantityCanonicalizer.canonicalize)
     }
   }
 }

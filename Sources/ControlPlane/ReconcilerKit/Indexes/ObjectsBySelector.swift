@@ -6,7 +6,7 @@ public import Objects
 /// Each selector is stored under one label that it requires: the one with the fewest selectors so
 /// far. So few selectors are stored under labels that all applications have in common.
 struct ObjectsBySelector: Sendable {
-  private var selectors: [LabelTerm: [String: LabelSelector]] = [:]
+  private var selectors: [LabelIndexKey: [String: LabelSelector]] = [:]
 
   static func isIndexed(_ kind: Kind) -> Bool { kinds.contains(kind) }
 
@@ -34,7 +34,7 @@ struct ObjectsBySelector: Sendable {
   ) -> (names: [String], tested: Int) {
     var found: (names: [String], tested: Int) = ([], 0)
     for (name, value) in labels.merging(["": ""], uniquingKeysWith: { $1 }) {
-      let candidates = selectors[LabelTerm(name, value, on: kind, in: namespace)] ?? [:]
+      let candidates = selectors[LabelIndexKey(name, value, on: kind, in: namespace)] ?? [:]
       found.tested += candidates.count
       for (name, selector) in candidates where selector.matches(labels) { found.names.append(name) }
     }
@@ -43,10 +43,10 @@ struct ObjectsBySelector: Sendable {
 
   /// Returns the terms that a selector can be stored under. A selector that requires no single
   /// value is stored under the empty label, and is tested in every lookup.
-  private static func terms(of selector: LabelSelector, at key: ObjectKey) -> [LabelTerm] {
+  private static func terms(of selector: LabelSelector, at key: ObjectKey) -> [LabelIndexKey] {
     let labels = selector.requiredValues.filter { $0.values.count == 1 && !$0.key.isEmpty }
     return (labels.isEmpty ? [("", [""])] : labels).map {
-      LabelTerm($0.key, $0.values[0], on: key.kind, in: key.namespace)
+      LabelIndexKey($0.key, $0.values[0], on: key.kind, in: key.namespace)
     }
   }
 }

@@ -33,7 +33,7 @@ public struct HostnameReservations {
   }
 
   /// Returns the hosts that one of the namespaces may use.
-  public func allowedHostScope(of candidates: [String]) -> HostPatternSet {
+  public func allowedHostPatterns(of candidates: [String]) -> HostPatternSet {
     var scope = HostPatternSet()
     scope.entries = namespaces.mapValues { $0.contains(where: candidates.contains) }
     return scope

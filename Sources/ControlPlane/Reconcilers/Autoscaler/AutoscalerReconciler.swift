@@ -73,13 +73,13 @@ public struct AutoscalerReconciler: Reconciler {
     var decision = ScalingDecision(
       spec: spec, settings: settings, target: target,
       history: scalingHistory(of: target, in: savedState, context),
-      report: AutoscalerStatusBuilder(autoscaler, at: context.now))
-    var request = target.usageRequest
+      statusBuilder: AutoscalerStatusBuilder(autoscaler, at: context.now))
+    var request = target.podMetricsRequest
     request.paths = spec.metrics.compactMap {
-      CustomMetric($0, of: target.usageRequest, in: view)?.path
+      CustomMetric($0, of: target.podMetricsRequest, in: view)?.path
     }
-    guard let usage = decision.needsUsage ? recentUsage(for: request, context) : .measured([])
-    else { return .requestingUsage(request) }
+    guard let usage = decision.needsUsage ? recentPodMetrics(for: request, context) : .measured([])
+    else { return .requestingPodMetrics(request) }
     let steps = decision.planScalingSteps(by: usage, in: view)
     savedState.history = (target.object.meta.uid, decision.history)
     context.savedState = savedState
@@ -112,10 +112,10 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Returns the usage response if it is recent and matches the request.
-  private func recentUsage(for request: PodMetricsRequest, _ context: PlanContext)
+  private func recentPodMetrics(for request: PodMetricsRequest, _ context: PlanContext)
     -> PodMetricsResponse.Outcome?
   {
-    guard let response = context.usage, response.request == request,
+    guard let response = context.podMetrics, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }
     return response.outcome

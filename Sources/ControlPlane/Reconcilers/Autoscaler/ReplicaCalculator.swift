@@ -11,7 +11,7 @@ struct ReplicaCalculator {
   let settings: AutoscalerSettings
   let current: Int64
   let pods: [StoredObject]
-  let usage: PodMetricsResponse.Outcome
+  let podMetrics: PodMetricsResponse.Outcome
   let now: WallTime
 
   struct ReplicaProposal {
@@ -86,7 +86,7 @@ struct ReplicaCalculator {
   }
 
   func proposeReplicas(for metric: CustomMetric) throws(AutoscalerFailure) -> ReplicaProposal {
-    let values = try metric.metricValuesInMilliUnits(in: usage)
+    let values = try metric.metricValuesInMilliUnits(in: podMetrics)
     let (replicas, level): (Int64, Int64)
     if case .pods = metric.subject {
       var groups = PodsByState()
@@ -171,7 +171,7 @@ struct ReplicaCalculator {
     -> [String: PodUsage]
   {
     let cause: String
-    switch usage {
+    switch podMetrics {
     case .failed(let reason): cause = "unable to fetch metrics from resource metrics API: \(reason)"
     case .measured([], _): cause = "no metrics returned from resource metrics API"
     case .measured(let pods, _): return Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }

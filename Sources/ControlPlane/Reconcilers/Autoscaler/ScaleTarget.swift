@@ -42,7 +42,7 @@ struct ScaleTarget {
     (path, replicas) = (scale.path, scale.replicas)
   }
 
-  var usageRequest: PodMetricsRequest {
+  var podMetricsRequest: PodMetricsRequest {
     PodMetricsRequest(namespace: namespace, selector: selector)
   }
 

@@ -11,7 +11,7 @@ struct ScalingDecision {
   let settings: AutoscalerSettings
   let target: ScaleTarget
   var history: ScalingHistory
-  var report: AutoscalerStatusBuilder
+  var statusBuilder: AutoscalerStatusBuilder
 
   private typealias Size = (replicas: Int64, reason: String)
 
@@ -23,30 +23,31 @@ struct ScalingDecision {
   mutating func planScalingSteps(by usage: PodMetricsResponse.Outcome, in view: ClusterView)
     -> [WriteStep]
   {
-    report.setCondition(
+    statusBuilder.setCondition(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
-    report.status.currentReplicas = current
-    report.status.json["currentMetrics"] = .null
+    statusBuilder.status.currentReplicas = current
+    statusBuilder.status.json["currentMetrics"] = .null
     guard
       let size = needsUsage
         ? computeDesiredReplicas(by: usage, in: view) : replicasClampedToBounds()
     else {
-      return report.statusAndEventSteps(in: view)
+      return statusBuilder.statusAndEventSteps(in: view)
     }
-    report.status.desiredReplicas = size.replicas
-    guard size.replicas != current else { return report.statusAndEventSteps(in: view) }
-    history.record(change: size.replicas - current, at: report.now)
-    report.status.lastScaleTime = report.now
-    report.setCondition(
+    statusBuilder.status.desiredReplicas = size.replicas
+    guard size.replicas != current else { return statusBuilder.statusAndEventSteps(in: view) }
+    history.record(change: size.replicas - current, at: statusBuilder.now)
+    statusBuilder.status.lastScaleTime = statusBuilder.now
+    statusBuilder.setCondition(
       .ableToScale, true, "SucceededRescale",
       "the HPA controller was able to update the target scale to \(size.replicas)")
-    return report.rescaleSteps(scaling: target, to: size.replicas, because: size.reason, in: view)
+    return statusBuilder.rescaleSteps(
+      scaling: target, to: size.replicas, because: size.reason, in: view)
   }
 
   private mutating func replicasClampedToBounds() -> Size {
     guard current > 0 else {
-      report.setCondition(
+      statusBuilder.setCondition(
         .scalingActive, false, "ScalingDisabled",
         "scaling is disabled since the replica count of the target is zero")
       return (0, "")
@@ -65,9 +66,10 @@ struct ScalingDecision {
       return nil
     }
     let calculator = ReplicaCalculator(
-      spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
+      spec: spec, settings: settings, current: current, pods: pods, podMetrics: usage,
+      now: statusBuilder.now)
     guard let proposal = highestProposal(of: calculator, in: view) else { return nil }
-    report.setCondition(
+    statusBuilder.setCondition(
       .scalingActive, true, "ValidMetricFound",
       "the HPA was able to successfully calculate a replica count from \(proposal.title)")
     let replicas = applyScalingLimits(applyStabilization(proposal.replicas))
@@ -80,8 +82,8 @@ struct ScalingDecision {
     guard autoscalers.count > 1 else { return true }
     let names = autoscalers.map { "\($0.meta.namespace)/\($0.meta.name)" }.joined(separator: " ")
     let message = "pods by selector \(target.selector) are controlled by multiple HPAs: [\(names)]"
-    report.setCondition(.scalingActive, false, "AmbiguousSelector", message)
-    report.warnings += ["AmbiguousSelector", "FailedComputeMetricsReplicas"].map {
+    statusBuilder.setCondition(.scalingActive, false, "AmbiguousSelector", message)
+    statusBuilder.warnings += ["AmbiguousSelector", "FailedComputeMetricsReplicas"].map {
       AutoscalerFailure($0, message)
     }
     return false
@@ -96,7 +98,7 @@ struct ScalingDecision {
     for metric in spec.metrics {
       do {
         let proposal =
-          if let custom = CustomMetric(metric, of: target.usageRequest, in: view) {
+          if let custom = CustomMetric(metric, of: target.podMetricsRequest, in: view) {
             try calculator.proposeReplicas(for: custom)
           } else {
             try calculator.proposeReplicas(for: try ResourceMetric(metric))
@@ -108,17 +110,17 @@ struct ScalingDecision {
         statuses.append(.init { $0.type = "" })
       }
     }
-    report.status.currentMetrics = statuses
-    report.warnings += failures.map(\.failure)
+    statusBuilder.status.currentMetrics = statuses
+    statusBuilder.warnings += failures.map(\.failure)
     // The failed metric may be the one that needs the replicas, so the other metrics may only scale
     // up.
     guard let (metric, first) = failures.first, highest?.replicas ?? -1 < current else {
       return highest
     }
-    report.setCondition(
+    statusBuilder.setCondition(
       .scalingActive, false, first.reason,
       "the HPA was unable to compute the replica count: \(first.message)")
-    report.warnings.append(
+    statusBuilder.warnings.append(
       AutoscalerFailure(
         "FailedComputeMetricsReplicas",
         "invalid metrics (\(failures.count) invalid out of \(statuses.count)), first error is: "
@@ -134,7 +136,7 @@ struct ScalingDecision {
 
   private mutating func applyStabilization(_ proposed: Int64) -> Int64 {
     let replicas = history.stabilizeRecommendation(
-      proposed, from: current, by: spec, at: report.now)
+      proposed, from: current, by: spec, at: statusBuilder.now)
     let (reason, message) =
       if replicas == proposed {
         ("ReadyForNewScale", "recommended size matches current size")
@@ -151,16 +153,16 @@ struct ScalingDecision {
             + "recommendation"
         )
       }
-    report.setCondition(.ableToScale, true, reason, message)
+    statusBuilder.setCondition(.ableToScale, true, reason, message)
     return replicas
   }
 
   private mutating func applyScalingLimits(_ desired: Int64) -> Int64 {
-    let allowedRange = history.allowedReplicaRange(from: current, by: spec, at: report.now)
+    let allowedRange = history.allowedReplicaRange(from: current, by: spec, at: statusBuilder.now)
       .clamped(to: spec.minReplicas...spec.maxReplicas)
     let replicas = min(max(desired, allowedRange.lowerBound), allowedRange.upperBound)
     guard replicas != desired else {
-      report.setCondition(
+      statusBuilder.setCondition(
         .scalingLimited, false, "DesiredWithinRange",
         "the desired count is within the acceptable range")
       return replicas
@@ -172,7 +174,8 @@ struct ScalingDecision {
       case (false, spec.minReplicas): ("TooFewReplicas", "less than the minimum replica count")
       case (false, _): ("ScaleDownLimit", "decreasing faster than the maximum scale rate")
       }
-    report.setCondition(.scalingLimited, true, reason, "the desired replica count is \(excess)")
+    statusBuilder.setCondition(
+      .scalingLimited, true, reason, "the desired replica count is \(excess)")
     return replicas
   }
 }

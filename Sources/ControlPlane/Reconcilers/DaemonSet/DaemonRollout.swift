@@ -15,7 +15,7 @@ struct DaemonRollout {
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private var random: PRNG
-  private var decision = WorkloadSetPlan()
+  private var setPlan = WorkloadSetPlan()
 
   enum Strategy {
     case onDelete
@@ -52,7 +52,7 @@ struct DaemonRollout {
   }
 
   mutating func planPodChanges() -> WorkloadSetPlan {
-    decision.status = podsByNode.status(of: set.object)
+    setPlan.status = podsByNode.status(of: set.object)
     for (node, pod) in podsByNode.podsForMissingNodes {
       delete(pod, guardedBy: [.absent(.object(ObjectKey(.node, name: node)))])
     }
@@ -62,7 +62,7 @@ struct DaemonRollout {
     case .replace(let maxUnavailable): deleteOutdatedPods(maxUnavailable: maxUnavailable)
     case .surge(let maxSurge): createSurgePods(maxSurge: maxSurge)
     }
-    return decision
+    return setPlan
   }
 
   // MARK: - Per-node reconciliation
@@ -142,21 +142,22 @@ struct DaemonRollout {
   /// from it.
   private mutating func createPod(on site: NodePods) {
     let backoff = site.lastTerminalPod.map { DaemonPodFailureBackoff(after: $0, now: set.now) }
-    if let wait = backoff?.wait, wait > .zero { return decision.requeueDelays.append(wait) }
-    guard decision.steps.count < creationsMax else { return }
+    if let wait = backoff?.wait, wait > .zero { return setPlan.requeueDelays.append(wait) }
+    guard setPlan.steps.count < creationsMax else { return }
     let pod = template.makePod(
-      named: ObjectNames.generateName("\(set.object.meta.name)-", &random), on: site.node.meta.name,
+      named: ObjectNameGenerator.generateName("\(set.object.meta.name)-", &random),
+      on: site.node.meta.name,
       revision: set.updateRevision, annotations: backoff?.annotations ?? [:])
     var step = control.createStep(pod)
-    step.guards += ([site.node] + site.active.map(\.object)).map(StepPrecondition.unchanged)
-    decision.steps.append(step)
+    step.preconditions += ([site.node] + site.active.map(\.object)).map(StepPrecondition.unchanged)
+    setPlan.steps.append(step)
   }
 
   private mutating func delete(_ pod: WorkloadSetPod, guardedBy guards: [StepPrecondition] = []) {
     guard !pod.isTerminating else { return }
     var step = control.deleteStep(pod.object)
-    step.guards += guards
-    decision.steps.append(step)
+    step.preconditions += guards
+    setPlan.steps.append(step)
   }
 
   private mutating func deleteTerminalPod(_ pod: WorkloadSetPod, on site: NodePods) {
@@ -169,6 +170,6 @@ struct DaemonRollout {
         set.object, "FailedDaemonPod", "Found failed \(description), will try to kill it")
       : PlannedEvent.normal(
         set.object, "SucceededDaemonPod", "Found succeeded \(description), will try to delete it")
-    decision.steps.append(step)
+    setPlan.steps.append(step)
   }
 }

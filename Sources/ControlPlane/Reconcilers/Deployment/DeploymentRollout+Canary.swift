@@ -24,7 +24,7 @@ extension DeploymentRollout {
   /// older copy, so it needs no canary.
   private var introducesNewConfiguration: Bool {
     let running = oldSets.filter(\.isActive).map { PinnedConfigCopies(of: $0.template) }
-    let latest = latestPins
+    let latest = latestPinnedCopies
     return PinnedConfigCopies(of: spec.template).copies.contains { source, copy in
       latest.copies[source] == copy && running.contains { $0.copies[source] != copy }
     }

@@ -17,7 +17,7 @@ extension DeploymentRollout {
   }
 
   /// Pins each source to the copy of its latest data.
-  var latestPins: PinnedConfigCopies {
+  var latestPinnedCopies: PinnedConfigCopies {
     var pins = PinnedConfigCopies()
     for copy in copies { pins.copies[copy.source] = copy.name }
     return pins
@@ -77,7 +77,7 @@ extension DeploymentRollout {
       (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
       // A name derived from the data would let readers of the Deployment brute-force a Secret.
-      name = ObjectNames.generateName(source.name + "-", &random)
+      name = ObjectNameGenerator.generateName(source.name + "-", &random)
       let json = ImmutableConfigCopy.makeCopyJSON(
         of: original, named: name, version: version, owner: .controller(deployment, key))
       intent = .create(source.kind, json)
@@ -96,7 +96,7 @@ extension DeploymentRollout {
   /// Removes the pins of unused sources, and replaces those whose copy is missing. A source that
   /// has never existed is pinned to itself, so that a rollback can return to that state.
   private func syncPinnedCopiesStep() -> WriteStep? {
-    let (current, latest) = (PinnedConfigCopies(of: spec.template), latestPins)
+    let (current, latest) = (PinnedConfigCopies(of: spec.template), latestPinnedCopies)
     var pins = PinnedConfigCopies()
     var event: PlannedEvent?
     for source in sources {
@@ -126,7 +126,7 @@ extension DeploymentRollout {
   private var unusedCopy: ImmutableConfigCopy? {
     if copies.isEmpty { return nil }
     let revisions = ([spec.template] + sets.map(\.template)).map(PinnedConfigCopies.init(of:))
-    let latest = latestPins
+    let latest = latestPinnedCopies
     return copies.first { copy in
       let pinned = revisions.compactMap { $0.copies[copy.source] }
       return pinned.isEmpty

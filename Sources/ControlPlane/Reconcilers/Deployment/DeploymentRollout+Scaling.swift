@@ -156,19 +156,19 @@ extension DeploymentRollout {
       sizes[index] = size
     }
     return zip(old, sizes).compactMap { set, size in
-      size < set.replicas ? scaleStep(set, to: size, guards: unreadyPodGuards(of: set)) : nil
+      size < set.replicas ? scaleStep(set, to: size, guards: unreadyPodPreconditions(of: set)) : nil
     }
   }
 
   /// The maximum number of pod preconditions in a transaction. With more unready pods, it has none.
-  private static let guardsMax = 40
+  private static let preconditionsMax = 40
 
   /// Returns preconditions that the unready pods are unchanged, because the cache may be stale.
-  private func unreadyPodGuards(of set: OwnedReplicaSet) -> [StepPrecondition] {
+  private func unreadyPodPreconditions(of set: OwnedReplicaSet) -> [StepPrecondition] {
     let unready = view.controlledObjects(.pod, by: set.object).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
-    return unready.count <= Self.guardsMax ? unready.map { .unchanged($0) } : []
+    return unready.count <= Self.preconditionsMax ? unready.map { .unchanged($0) } : []
   }
 
   // MARK: - Recreate

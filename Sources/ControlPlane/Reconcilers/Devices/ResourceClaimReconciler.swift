@@ -86,7 +86,8 @@ public struct ResourceClaimReconciler: Reconciler {
       guard let template = templateKey.flatMap({ view[$0] }) else {
         return planFailureEvent(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }
-      let claim = ObjectNames.generateName("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
+      let claim = ObjectNameGenerator.generateName(
+        "\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
       return ReconcilePlan([createStep(of: claim, from: template, for: entry, of: pod)])
     }
     return .nothing

@@ -26,7 +26,7 @@ import Registry
 struct DesiredPodRecordBuilder {
   private(set) var value = JSONObject()
   /// The preconditions that the objects read for this desired pod are unchanged in the store.
-  private(set) var guards: [StepPrecondition]
+  private(set) var preconditions: [StepPrecondition]
   private let pod: StoredObject
   private let node: ObjectKey
   private let view: ClusterView
@@ -45,7 +45,7 @@ struct DesiredPodRecordBuilder {
     self.pod = pod
     self.node = ObjectKey(.node, name: node)
     self.view = view
-    guards = [.unchanged(pod)]
+    preconditions = [.unchanged(pod)]
     value["apiVersion"] = "v1"
     value["kind"] = "Pod"
     value["metadata"] = metadata.value
@@ -124,7 +124,7 @@ struct DesiredPodRecordBuilder {
 
   /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
   private mutating func readAndGuardObject(_ key: ObjectKey) -> StoredObject? {
-    guards.append(.unchangedOrAbsent(key, in: view))
+    preconditions.append(.unchangedOrAbsent(key, in: view))
     return view[key]
   }
 
@@ -163,9 +163,9 @@ struct DesiredPodRecordBuilder {
     var claims = previous
     var remaining = Self.claimsPerStepMax
     for name in pod.pod?.claims ?? [] where remaining > 0 && previous[name]?["volume"] == nil {
-      let before = guards
+      let before = preconditions
       claims[name] = volumeClaimEntry(name)
-      if claims[name] == previous[name] { guards = before } else { remaining -= 1 }
+      if claims[name] == previous[name] { preconditions = before } else { remaining -= 1 }
     }
     return claims.isEmpty ? nil : .object(claims)
   }
@@ -175,9 +175,13 @@ struct DesiredPodRecordBuilder {
     var remaining = Self.resourceClaimsPerStepMax
     let entries = pod.pod?.resourceClaims ?? []
     for entry in entries where remaining > 0 && previous[entry.name]?["uid"] == nil {
-      let before = guards
+      let before = preconditions
       claims[entry.name] = resourceClaimEntry(entry)
-      if claims[entry.name] == previous[entry.name] { guards = before } else { remaining -= 1 }
+      if claims[entry.name] == previous[entry.name] {
+        preconditions = before
+      } else {
+        remaining -= 1
+      }
     }
     // The node waits for every entry in the spec, including those that need no claim.
     let needed = Set(entries.map(\.name))
@@ -219,7 +223,7 @@ struct DesiredPodRecordBuilder {
       guard let driver = view[ObjectKey(.csiDriver, name: name)],
         case let spec = StorageV1.CSIDriver(driver).spec.value, spec != previous[name]
       else { continue }
-      guards.append(.unchanged(driver))
+      preconditions.append(.unchanged(driver))
       drivers[name] = spec
       remaining -= 1
     }

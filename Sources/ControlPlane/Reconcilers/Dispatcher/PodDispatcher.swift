@@ -121,7 +121,7 @@ public struct PodDispatcher: Reconciler {
         for: desired.value, uid: uid)
       return ReconcilePlan([
         WriteStep(
-          grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.guards)
+          grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.preconditions)
       ]
       )
     }
@@ -133,12 +133,13 @@ public struct PodDispatcher: Reconciler {
         return .waiting(for: existing.modRevision)
       }
     }
-    return .singleWrite(.remove(existing), guards: Self.podAbsenceGuards(of: existing, in: view))
+    return .singleWrite(
+      .remove(existing), guards: Self.podAbsencePreconditions(of: existing, in: view))
   }
 
   /// Returns guards that the pod is still deleted, or replaced by another with the same name,
   /// because the cache may be stale.
-  private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView)
+  private static func podAbsencePreconditions(of existing: StoredObject, in view: ClusterView)
     -> [StepPrecondition]
   {
     let meta = existing.meta

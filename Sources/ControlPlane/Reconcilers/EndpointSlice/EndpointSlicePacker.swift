@@ -146,7 +146,7 @@ struct EndpointSlicePacker {
   ) -> WriteStep {
     let base = "\(owner.key.name)-"
     var slice = DiscoveryV1.EndpointSlice.empty
-    slice.metadata.name = ObjectNames.generateName(base, &random)
+    slice.metadata.name = ObjectNameGenerator.generateName(base, &random)
     slice.metadata.generateName = base
     slice.metadata.namespace = owner.key.namespace
     (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))

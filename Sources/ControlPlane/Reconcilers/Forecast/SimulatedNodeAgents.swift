@@ -9,11 +9,11 @@ import Registry
 struct SimulatedNodeAgents {
   /// The state before the forecast. The readiness of its pods does not change.
   let initial: ClusterView
-  private let check: PodStartFailurePredictor
+  private let failurePredictor: PodStartFailurePredictor
   private var addressCount: UInt32 = 0
 
   init(initial: ClusterView, check: PodStartFailurePredictor) {
-    (self.initial, self.check) = (initial, check)
+    (self.initial, self.failurePredictor) = (initial, check)
   }
 
   mutating func simulateAgentWrites(on keys: Set<StoreKey>, in copy: inout InMemoryCluster) {
@@ -43,7 +43,7 @@ struct SimulatedNodeAgents {
     else { return nil }
     if object.meta.isBeingDeleted { return .delete(object, DeleteOptions(gracePeriodSeconds: 0)) }
     guard info.phase == .pending, initial.object(uid: object.meta.uid)?.pod?.node.isEmpty != false,
-      check.startFailureReason(for: object, in: view) == nil
+      failurePredictor.startFailureReason(for: object, in: view) == nil
     else { return nil }
     addressCount += 1
     let address = "\(IPv4Address(bits: 0x0A00_0000 + addressCount))"

@@ -13,7 +13,7 @@ struct GatewayListener {
   private(set) var kinds: [Kind] = []
   private(set) var certificate: IngressRecord.Certificate?
   /// The hosts that this listener serves: those without a more specific listener on the same port.
-  private(set) var scope = HostPatternSet()
+  private(set) var hostPatterns = HostPatternSet()
   /// Why the Accepted condition is false. Likewise, `conflict` sets the Conflicted condition and
   /// `unresolved` the ResolvedRefs condition.
   var rejection: GatewayProblem?
@@ -83,7 +83,7 @@ struct GatewayListener {
       let reason = other.endpoint == endpoint ? "HostnameConflict" : "ProtocolConflict"
       conflict = GatewayProblem(reason, "the listener \(other.name) uses the same port")
     } else if HostPatternSet.patterns(matching: other.host).contains(host) {
-      scope.entries[other.host] = false
+      hostPatterns.entries[other.host] = false
     }
   }
 
@@ -91,7 +91,7 @@ struct GatewayListener {
     rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
   }
 
-  mutating func applyNodeFault(_ fault: IngressProblem) {
+  mutating func applyNodeProblem(_ fault: IngressProblem) {
     let text = fault.message
     if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {
       rejection = GatewayProblem("PortUnavailable", text)

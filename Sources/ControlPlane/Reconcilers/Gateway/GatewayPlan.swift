@@ -20,7 +20,9 @@ struct GatewayPlan {
     record.listeners = valid.compactMap(\.endpoint)
     record.certificates = valid.compactMap(\.certificate)
     if record.certificates.flatMap(\.hosts).contains(where: HostPatternSet.isPattern) {
-      record.policy.scope = HostnameReservations(in: view).allowedHostScope(of: [key.namespace])
+      record.policy.hostPatterns = HostnameReservations(in: view).allowedHostPatterns(of: [
+        key.namespace
+      ])
     }
     if let thumbprint = ACMENames.accountThumbprint(for: gateway.object, in: view) {
       record.routes = listeners.filter {
@@ -34,8 +36,8 @@ struct GatewayPlan {
     nodes = IngressServingNodes(
       record, named: NodeIngressRecords.recordName(of: key), of: gateway.gatewayClass, in: view)
     steps = NodeIngressRecords.syncSteps(problem == nil ? nodes.records : [:], of: key, in: view)
-    for fault in nodes.faults {
-      for index in listeners.indices { listeners[index].applyNodeFault(fault) }
+    for fault in nodes.problems {
+      for index in listeners.indices { listeners[index].applyNodeProblem(fault) }
     }
     for route in view.members(of: .ingresses(referencing: key)) {
       let attached = (route.json["spec"]?["parentRefs"]?.array ?? [])
@@ -51,14 +53,14 @@ struct GatewayPlan {
     if let problem { return GatewayProblem("Invalid", problem.message) }
     if !nodes.addresses.isEmpty, nodes.isLoaded, steps.isEmpty { return nil }
     return GatewayProblem(
-      "Pending", nodes.faults.first?.message ?? "waiting for the nodes to load the listeners")
+      "Pending", nodes.problems.first?.message ?? "waiting for the nodes to load the listeners")
   }
 
   func gatewayStatus(at now: WallTime) -> JSONValue {
     let previous = gateway.object.json["status"]
     var accepted = Condition("Accepted", unless: problem)
     var programmed = Condition("Programmed", unless: pending)
-    if pending == nil { programmed.message = nodes.faults.first?.message ?? "" }
+    if pending == nil { programmed.message = nodes.problems.first?.message ?? "" }
     let invalid = listeners.compactMap { each in
       each.problem.map { "listener \(each.name): \($0.message)" }
     }

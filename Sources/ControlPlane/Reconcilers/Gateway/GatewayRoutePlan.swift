@@ -119,7 +119,7 @@ struct GatewayRoutePlan {
           throw GatewayProblem("HostReserved", conflictMessage)
         }
         if HostPatternSet.isPattern(host) {
-          record.policy.scope = reservations.allowedHostScope(of: namespaces)
+          record.policy.hostPatterns = reservations.allowedHostPatterns(of: namespaces)
         }
         var routes = rules.flatMap { $0.makeRoutes(host: host, on: listener) }
         for index in routes.indices {
@@ -140,13 +140,13 @@ struct GatewayRoutePlan {
     records.merge(nodes.records) { first, second in
       var merged = first
       merged.routes += second.routes
-      merged.policy.scope.entries.merge(second.policy.scope.entries) { $0 && $1 }
+      merged.policy.hostPatterns.entries.merge(second.policy.hostPatterns.entries) { $0 && $1 }
       return merged
     }
     let reasons: [IngressProblem.Reason: String] = [
       .badPath: "UnsupportedValue", .conflict: "Conflict",
     ]
-    return nodes.faults.compactMap { fault in
+    return nodes.problems.compactMap { fault in
       reasons[fault.reason].map { GatewayProblem($0, fault.message) }
     }
   }

@@ -43,7 +43,9 @@ struct RouteRule {
     guard let endpoint = listener.endpoint else { return [] }
     return matches.map { path, conditions in
       var route = IngressRoute(host: host, path, to: nil)
-      (route.listener, route.scope, route.conditions) = (endpoint, listener.scope, conditions)
+      (route.listener, route.hostPatterns, route.conditions) = (
+        endpoint, listener.hostPatterns, conditions
+      )
       if problem == nil {
         (route.targets, route.filters) = (targets, filters + redirectFilters(from: endpoint))
       }

@@ -11,9 +11,9 @@ struct IngressNodeAssignment {
   private(set) var records: [String: IngressRecord] = [:]
   /// The addresses of the nodes that currently serve the Ingress.
   private(set) var addresses: [String] = []
-  private(set) var faults: [IngressProblem] = []
+  private(set) var problems: [IngressProblem] = []
 
-  private static let faultsMax = 10
+  private static let problemsMax = 10
 
   init(_ ingress: StoredObject, in view: ClusterView) {
     guard let ingressClass = IngressClasses.findClass(for: ingress.json, in: view) else {
@@ -24,13 +24,13 @@ struct IngressNodeAssignment {
     let parsed = IngressTranslation(ingress, in: view)
     record = parsed.record
     if let rejectionReason = parsed.rejectionReason {
-      addFault(IngressProblem(.notServed, rejectionReason))
+      addProblem(IngressProblem(.notServed, rejectionReason))
     }
     let nodes = IngressServingNodes(
       parsed.record, named: NodeIngressRecords.recordName(of: key), of: ingressClass,
       logsAccess: parsed.nginx.logsAccess, in: view)
     records = nodes.records
-    for fault in nodes.faults + parsed.faults { addFault(fault) }
+    for fault in nodes.problems + parsed.problems { addProblem(fault) }
     if parsed.rejectionReason == nil { addresses = nodes.addresses }
   }
 
@@ -44,7 +44,7 @@ struct IngressNodeAssignment {
       IngressClasses.className(in: ingress.json).map { "the IngressClass \($0) does not exist" }
       ?? "no IngressClass is the default"
     guard IngressAnnotations(of: ingress.json).rejectionReason == nil else {
-      return addFault(
+      return addProblem(
         IngressProblem(
           .notServed,
           "\(cause); Keelson cannot enforce the access restrictions of this Ingress, "
@@ -53,10 +53,10 @@ struct IngressNodeAssignment {
     let fix =
       classes.first.map { "set ingressClassName to \($0.meta.name)" }
       ?? "'keelson up --ingress all' creates the IngressClass \(IngressClasses.builtIn)"
-    addFault(IngressProblem(.notServed, "\(cause); \(fix)"))
+    addProblem(IngressProblem(.notServed, "\(cause); \(fix)"))
   }
 
-  private mutating func addFault(_ fault: IngressProblem) {
-    if faults.count < Self.faultsMax, !faults.contains(fault) { faults.append(fault) }
+  private mutating func addProblem(_ fault: IngressProblem) {
+    if problems.count < Self.problemsMax, !problems.contains(fault) { problems.append(fault) }
   }
 }

@@ -54,8 +54,8 @@ public struct IngressReconciler: Reconciler {
       return ReconcilePlan(NodeIngressRecords.syncSteps([:], of: key, in: view))
     }
     let placement = IngressNodeAssignment(ingress, in: view)
-    if !placement.faults.isEmpty { context.savedState = placement.faults }
-    let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {
+    if !placement.problems.isEmpty { context.savedState = placement.problems }
+    let warnings = placement.problems.filter { !reportedFaults.contains($0) }.map {
       WriteStep([], event: .warning(ingress, $0.reason.rawValue, $0.message))
     }
     let recordSteps = NodeIngressRecords.syncSteps(placement.records, of: key, in: view)

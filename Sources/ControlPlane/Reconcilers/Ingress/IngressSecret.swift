@@ -27,12 +27,12 @@ struct IngressSecret {
   func certificate(for hosts: [String]) throws(IngressProblem) -> IngressRecord.Certificate {
     guard let chain = data["tls.crt"], let key = data["tls.key"],
       chain.utf8.count + key.utf8.count <= Self.encodedBytesMax
-    else { throw makeSecretFault("must contain tls.crt and tls.key, at most 48 KiB in total") }
+    else { throw makeSecretProblem("must contain tls.crt and tls.key, at most 48 KiB in total") }
     return .init(secret: name, hosts: hosts, chain: chain, key: key)
   }
 
   func caCertificate() throws(IngressProblem) -> IngressRecord.Certificate {
-    guard let chain = data["ca.crt"] else { throw makeSecretFault("must contain ca.crt") }
+    guard let chain = data["ca.crt"] else { throw makeSecretProblem("must contain ca.crt") }
     return .init(secret: name, hosts: [], chain: chain, key: nil)
   }
 
@@ -50,23 +50,23 @@ struct IngressSecret {
     where !line.isEmpty && !line.hasPrefix(bytes: "#") {
       let fields = line.split(byte: ":").map(String.init)
       guard fields.count > 1, let hash = PasswordHash(fields[1]) else {
-        throw makeSecretFault(
+        throw makeSecretProblem(
           "has no supported password hash in entry \(index + 1); "
             + "create it with 'htpasswd -B' and a cost of at most 12")
       }
       users[fields[0]] = users[fields[0]] ?? hash
     }
     guard !users.isEmpty else {
-      throw makeSecretFault("must contain an htpasswd file in the key auth")
+      throw makeSecretProblem("must contain an htpasswd file in the key auth")
     }
     guard users.values.reduce(0, { $0 + $1.cost }) <= Self.passwordCostMax else {
-      throw makeSecretFault(
+      throw makeSecretProblem(
         "has too many expensive password hashes; lower their cost, or use auth-url")
     }
     return users
   }
 
-  private func makeSecretFault(_ text: String) -> IngressProblem {
+  private func makeSecretProblem(_ text: String) -> IngressProblem {
     IngressProblem(.badCertificate, "secret/\(name) \(text)")
   }
 }

@@ -14,7 +14,7 @@ struct IngressServingNodes {
   private(set) var addresses: [String] = []
   /// Whether those nodes have loaded the record that is stored for them.
   private(set) var isLoaded = true
-  private(set) var faults: [IngressProblem] = []
+  private(set) var problems: [IngressProblem] = []
 
   private static let portsAnnotation = "keelson.dev/ingress-ports"
   private static let proxiesAnnotation = "keelson.dev/proxy-protocol"
@@ -35,7 +35,7 @@ struct IngressServingNodes {
       } else {
         let source =
           "\(Self.proxiesAnnotation) of \(view.types.withVersionedKind(ingressClass).title)"
-        addFault(
+        addProblem(
           .ignoredAnnotation, "\(source) must list the addresses or CIDRs of your load balancers")
       }
     }
@@ -50,7 +50,7 @@ struct IngressServingNodes {
         report.revision >= stored.createRevision
       else { continue }
       if needsFilters, !report.supportsFilters {
-        addFault(
+        addProblem(
           .notServed, "\(node.title) runs an earlier release that lacks these features; upgrade it")
         if record.policy.restrictsAccess || !record.listeners.isEmpty { continue }
       }
@@ -82,7 +82,7 @@ struct IngressServingNodes {
         "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }
-      addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
+      addProblem(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
       return view.objects(.node).filter(hasRecord)
     }
     // Keep a node that already has the `IngressRecord`, because its proxy may only be restarting.
@@ -90,7 +90,7 @@ struct IngressServingNodes {
       selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
     }
     if nodes.isEmpty {
-      addFault(
+      addProblem(
         .notServed, "no node\(text.isEmpty ? "" : " with the labels \(text)") runs 'keelson proxy'")
     }
     return nodes
@@ -102,7 +102,7 @@ struct IngressServingNodes {
     let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.ListenPorts())"
     if let ports = IngressRecord.ListenPorts(text) { return ports }
     let source = "\(Self.portsAnnotation) of \(node.title)"
-    addFault(
+    addProblem(
       .ignoredAnnotation, "\(source) must be an HTTP port and an HTTPS port, such as 8080,8443")
     return stored.map { IngressRecord(.object($0.json)).ports }
   }
@@ -114,13 +114,13 @@ struct IngressServingNodes {
       let fix =
         failure.contains("already in use")
         ? "; free that port, or annotate the node with \(Self.portsAnnotation)=8080,8443" : ""
-      return addFault(.notServed, "on \(node.title), \(formatAsClause(of: failure))\(fix)")
+      return addProblem(.notServed, "on \(node.title), \(formatAsClause(of: failure))\(fix)")
     }
     addresses += Self.addresses(of: node)
-    faults += report.faults[name] ?? []
+    problems += report.problems[name] ?? []
   }
 
-  private mutating func addFault(_ reason: IngressProblem.Reason, _ message: String) {
-    faults.append(IngressProblem(reason, message))
+  private mutating func addProblem(_ reason: IngressProblem.Reason, _ message: String) {
+    problems.append(IngressProblem(reason, message))
   }
 }

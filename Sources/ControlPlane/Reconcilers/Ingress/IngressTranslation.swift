@@ -10,7 +10,7 @@ import ReconcilerKit
 /// reported as an `IngressProblem`, and the other parts keep working.
 struct IngressTranslation {
   private(set) var record: IngressRecord
-  private(set) var faults: [IngressProblem] = []
+  private(set) var problems: [IngressProblem] = []
   /// The reason why every route responds with 503, if there is one.
   private(set) var rejectionReason: String?
   let nginx: NginxAnnotations
@@ -52,7 +52,7 @@ struct IngressTranslation {
       addCertificate(tls: entry, ruleHosts: hosts)
     }
     if bytes > NodeIngressRecords.bytesMax || isTooLarge {
-      (record.certificates, faults) = ([], [])
+      (record.certificates, problems) = ([], [])
       if rejectionReason == nil { makeAllRoutesFail() }
       rejectionReason =
         "its rules, certificates and passwords exceed 512 KiB; split it into several Ingresses"
@@ -98,7 +98,7 @@ struct IngressTranslation {
       // Nodes treat an overlong pattern as invalid, and block the paths that share its prefix.
       bytes += path.utf8.count
       record.routes.append(IngressRoute(host: host, .pattern(path), to: nil))
-      return addFault(
+      return addProblem(
         .badPath, "a path longer than \(Self.pathBytesMax) bytes returns 503: \(path)")
     }
     // ingress-nginx does not rewrite a path that equals the target.
@@ -114,7 +114,7 @@ struct IngressTranslation {
       route.isLiteralAmongPatterns = usesPatterns
       route.isStringPrefix = !["Exact", "Prefix"].contains(entry.pathType) && path != "/"
       if path.contains(where: "*([".contains) {
-        addFault(.badPath, "the path \(path) is matched literally, not as a pattern")
+        addProblem(.badPath, "the path \(path) is matched literally, not as a pattern")
       }
     }
     record.routes.append(route)
@@ -141,7 +141,7 @@ struct IngressTranslation {
       }
       return route
     } catch {
-      faults.append(error)
+      problems.append(error)
       return IngressRoute(host: host, match, to: nil)
     }
   }
@@ -164,19 +164,19 @@ struct IngressTranslation {
         continue
       }
       denied.insert(host)
-      addFault(.hostReserved, conflictMessage)
+      addProblem(.hostReserved, conflictMessage)
     }
     record.routes.removeAll { denied.contains($0.host) }
     for index in record.certificates.indices {
       record.certificates[index].hosts.removeAll(where: denied.contains)
     }
     if !denied.isEmpty, record.routes.isEmpty {
-      rejectionReason = rejectionReason ?? faults.last?.message
+      rejectionReason = rejectionReason ?? problems.last?.message
     }
     if record.routes.contains(where: { HostPatternSet.isPattern($0.host) || $0.match == .rest })
       || record.certificates.flatMap(\.hosts).contains(where: HostPatternSet.isPattern)
     {
-      record.policy.scope = reservations.allowedHostScope(of: [namespace])
+      record.policy.hostPatterns = reservations.allowedHostPatterns(of: [namespace])
     }
   }
 
@@ -200,7 +200,7 @@ struct IngressTranslation {
       guard let certificate = try secrets[name]?.certificate(for: hosts) else { return }
       bytes += certificate.chain.utf8.count + (certificate.key?.utf8.count ?? 0)
       record.certificates.append(certificate)
-    } catch { faults.append(error) }
+    } catch { problems.append(error) }
   }
 
   private mutating func applyAnnotations(_ annotations: IngressAnnotations) {
@@ -208,13 +208,13 @@ struct IngressTranslation {
     record.redirectsToHTTPS =
       redirect.map { $0.lowercased() != "false" } ?? annotations.requiresHTTPS
     if let redirect, Bool(redirect.lowercased()) == nil {
-      addFault(.ignoredAnnotation, "\(Self.redirect) must be true or false; treating it as true")
+      addProblem(.ignoredAnnotation, "\(Self.redirect) must be true or false; treating it as true")
     }
     if !annotations.ignored.isEmpty {
-      addFault(
+      addProblem(
         .ignoredAnnotation, "these annotations have no effect: \(formatList(annotations.ignored))")
     }
-    for error in nginx.errors { addFault(.ignoredAnnotation, error) }
+    for error in nginx.errors { addProblem(.ignoredAnnotation, error) }
     rejectionReason = annotations.rejectionReason
     do { try applyAuthAndProxySettings() } catch {
       rejectionReason = rejectionReason ?? error.message
@@ -239,7 +239,7 @@ struct IngressTranslation {
     }
   }
 
-  private mutating func addFault(_ reason: IngressProblem.Reason, _ message: String) {
-    faults.append(IngressProblem(reason, message))
+  private mutating func addProblem(_ reason: IngressProblem.Reason, _ message: String) {
+    problems.append(IngressProblem(reason, message))
   }
 }

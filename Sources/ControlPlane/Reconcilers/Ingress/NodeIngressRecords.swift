@@ -68,7 +68,7 @@ enum NodeIngressRecords {
       let before = IngressReport(old?.json ?? JSONObject())
       let after = IngressReport(new?.json ?? JSONObject())
       keys = storedRecords(for: node, in: view).filter { name, record in
-        before.failure != after.failure || before.faults[name] != after.faults[name]
+        before.failure != after.failure || before.problems[name] != after.problems[name]
           || before.supportsFilters != after.supportsFilters
           || min(before.revision, after.revision) < record.modRevision
       }.compactMap { ownerKey(of: $0.name) }

@@ -7,7 +7,7 @@ import ReconcilerKit
 /// Decides which pods to create and delete. Every write requires the Job to be unchanged.
 extension JobProgress {
   private var desiredActiveCount: Int {
-    guard verdict == nil, !spec.isSuspended else { return 0 }
+    guard finalResult == nil, !spec.isSuspended else { return 0 }
     if let completions = spec.completions {
       return Int(min(spec.parallelism, max(0, completions - counts.successCount)))
     }

@@ -11,9 +11,9 @@ extension JobProgress {
     counts.write(into: &status)
     countPods(in: &status)
     // A suspended Job with zero completions finishes without ever having been active.
-    if let start = startTime ?? (verdict == nil ? nil : now) { status.startTime = start }
+    if let start = startTime ?? (finalResult == nil ? nil : now) { status.startTime = start }
     let event =
-      if let verdict { setResultConditions(verdict, in: &status) } else {
+      if let finalResult { setResultConditions(finalResult, in: &status) } else {
         setSuspendedCondition(in: &status)
       }
     return updateStep(writing: status, event: event)
@@ -53,7 +53,7 @@ extension JobProgress {
     -> PlannedEvent?
   {
     let (reason, message) = (verdict.reason, verdict.message)
-    if storedVerdict == nil {
+    if storedFinalResult == nil {
       setCondition(.init(verdict.result.interimCondition, "True", reason, message), &status)
     }
     if pods.contains(where: { $0.isActive || $0.isTerminating || $0.isTracked }) { return nil }

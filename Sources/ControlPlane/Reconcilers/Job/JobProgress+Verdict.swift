@@ -15,7 +15,7 @@ extension JobProgress {
 
   /// The Job's result according to its stored FailureTarget or SuccessCriteriaMet condition. The
   /// result is final, regardless of later pod changes.
-  var storedVerdict: FinalResult? {
+  var storedFinalResult: FinalResult? {
     JobCompletion.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]
       return FinalResult(

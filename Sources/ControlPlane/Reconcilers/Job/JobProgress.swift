@@ -15,7 +15,7 @@ struct JobProgress {
   /// The pods that have the tracking finalizer and are not in `status.uncountedTerminatedPods`.
   let unlisted: [JobPod]
   private(set) var counts: JobPodCounts
-  private(set) var verdict: FinalResult?
+  private(set) var finalResult: FinalResult?
   /// For each index, the failed pod that is retained until its replacement has inherited its
   /// `attempts`.
   private(set) var predecessors: [Int64: JobPod] = [:]
@@ -47,11 +47,12 @@ struct JobProgress {
         remaining.append(pod)
       }
     }
-    verdict = storedVerdict ?? failure ?? success
-    guard let verdict else { return }
+    finalResult = storedFinalResult ?? failure ?? success
+    guard let finalResult else { return }
     // Pods that are stopped early count as failed if the Job fails, and are ignored if it succeeds.
     for pod in remaining {
-      let action = verdict.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
+      let action =
+        finalResult.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
       recordFinishedPod(pod, as: pod.outcome ?? .failed(action), after: stored)
     }
   }
@@ -59,7 +60,7 @@ struct JobProgress {
   /// The time since which the Job has been continuously active.
   var startTime: WallTime? {
     let stored = BatchV1.Job(job).status.startTime
-    if spec.isSuspended || storedVerdict != nil { return stored }
+    if spec.isSuspended || storedFinalResult != nil { return stored }
     return conditions.isTrue("Suspended") ? now : stored ?? now
   }
 

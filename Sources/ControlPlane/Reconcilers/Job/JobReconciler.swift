@@ -72,14 +72,14 @@ public struct JobReconciler: WorkloadController {
     guard changes.isEmpty else { return .limitedToBurst(of: changes) }
     // The status must record the reason before any pod of a failed or succeeded Job is stopped or
     // loses its finalizer.
-    if progress.verdict != nil && progress.storedVerdict == nil
+    if progress.finalResult != nil && progress.storedFinalResult == nil
       || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {
       return ReconcilePlan(progress.statusStep())
     }
     var steps = progress.finalizerRemovalSteps()
     var wakeTimes: [WallTime?] = []
-    if progress.verdict == nil {
+    if progress.finalResult == nil {
       let deletions = progress.excessPodDeletions()
       steps += deletions
       wakeTimes.append(progress.deadline)

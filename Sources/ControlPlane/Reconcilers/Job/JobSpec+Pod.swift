@@ -15,7 +15,7 @@ extension JobSpec {
   }
 
   func makePod(of job: StoredObject, random: inout PRNG) -> CoreV1.Pod {
-    let name = ObjectNames.generateName("\(job.meta.name)-", &random)
+    let name = ObjectNameGenerator.generateName("\(job.meta.name)-", &random)
     return JobTrackingFinalizer.settingTrackingFinalizer(
       true, in: template.makePod(named: name, of: job))
   }
@@ -36,7 +36,7 @@ extension JobSpec {
     let suffix = "-\(index)-"
     let prefix = String(job.meta.name.prefix(Self.prefixBytesMax - suffix.count)) + suffix
     var pod = template.makePod(
-      named: ObjectNames.generateName(prefix, &random), of: job, generateName: prefix,
+      named: ObjectNameGenerator.generateName(prefix, &random), of: job, generateName: prefix,
       labels: labels, annotations: annotations)
     pod.spec.hostname = "\(job.meta.name)-\(index)"
     pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)

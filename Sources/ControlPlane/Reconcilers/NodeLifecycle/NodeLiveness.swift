@@ -81,7 +81,7 @@ struct NodeLiveness {
   }
 
   /// Guards that the node is still responsive, or still unresponsive, when a step is committed.
-  var guards: [StepPrecondition] {
+  var preconditions: [StepPrecondition] {
     switch source {
     case .agent(let heartbeat):
       [heartbeat.map(StepPrecondition.exists) ?? .absent(.heartbeat(name))]

@@ -31,7 +31,7 @@ struct NodeObjectUpdate {
     let conditions = liveness.isResponsive ? reportedConditions : unknownConditions
     changed.status.conditions = conditions
     guard !node.isEquivalent(to: changed.json) else { return nil }
-    let guards = liveness.guards + (report.map { [StepPrecondition.unchanged($0)] } ?? [])
+    let guards = liveness.preconditions + (report.map { [StepPrecondition.unchanged($0)] } ?? [])
     return WriteStep(
       [.updateStatus(from: node, to: changed.json)], guards: guards,
       event: conditionChangeEvent(conditions))
@@ -219,7 +219,7 @@ struct NodeObjectUpdate {
     taints += missing.map(\.view)
     guard taints != current else { return nil }
     changed.spec.taints = taints
-    return WriteStep([.update(from: node, to: changed.json)], guards: liveness.guards)
+    return WriteStep([.update(from: node, to: changed.json)], guards: liveness.preconditions)
   }
 
   /// The current time, rounded up to the whole seconds that are stored, so that no pod is evicted

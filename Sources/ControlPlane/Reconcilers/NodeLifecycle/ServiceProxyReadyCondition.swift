@@ -12,7 +12,7 @@ struct ServiceProxyReadyCondition {
   private let now: WallTime
 
   private static let type = "ServiceProxyReady"
-  private static let faultsShownMax = 3
+  private static let problemsShownMax = 3
 
   init(of node: StoredObject, in view: ClusterView, now: WallTime) {
     self.node = node
@@ -42,14 +42,15 @@ struct ServiceProxyReadyCondition {
       )
     }
     let name = ["ipvs": "IPVS", "nftables": "NFTables"][report.mode] ?? "OtherBackend"
-    let sentences = ["The proxy's mode is \(report.mode).", faults, drift].compactMap(\.self)
+    let sentences = ["The proxy's mode is \(report.mode).", problemSummary, drift].compactMap(
+      \.self)
     return (report.failure == nil ? "True" : "False", name, sentences.joined(separator: " "))
   }
 
-  private var faults: String? {
+  private var problemSummary: String? {
     let all = [report?.failure].compactMap(\.self) + (report?.problems ?? [])
     if all.isEmpty { return nil }
-    return "Faults (\(all.count)): \(all.prefix(Self.faultsShownMax).joined(separator: "; "))."
+    return "Faults (\(all.count)): \(all.prefix(Self.problemsShownMax).joined(separator: "; "))."
   }
 
   private var drift: String? {
@@ -61,7 +62,7 @@ struct ServiceProxyReadyCondition {
 
   /// Returns an Event if the proxy reports a new error or a new repair of its kernel rules.
   private func changeEvent(since previousMessage: String) -> PlannedEvent? {
-    for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
+    for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", problemSummary)]
     where !previousMessage.contains(text) {
       return .warning(node, reason, text)
     }

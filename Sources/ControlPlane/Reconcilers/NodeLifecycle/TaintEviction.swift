@@ -69,8 +69,8 @@ struct TaintEviction {
 
   /// Guards that the Node is unchanged and still unresponsive, so that a recovered node keeps its
   /// pods.
-  private var guards: [StepPrecondition] {
-    [.unchanged(node)] + (isUnresponsive ? liveness.guards : [])
+  private var preconditions: [StepPrecondition] {
+    [.unchanged(node)] + (isUnresponsive ? liveness.preconditions : [])
   }
 
   private func evictionStep(_ pod: StoredObject) -> WriteStep {
@@ -78,7 +78,7 @@ struct TaintEviction {
     options.disruption = PodDisruptionReason(
       reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
     return WriteStep(
-      [.delete(pod, options)], guards: guards,
+      [.delete(pod, options)], guards: preconditions,
       event: .normal(pod, "TaintManagerEviction", "Marking for deletion Pod \(pod.qualifiedName)"))
   }
 
@@ -89,7 +89,7 @@ struct TaintEviction {
       changed.status.conditions.replace(ready)
     }
     return WriteStep(
-      [.updateStatus(from: pod, to: changed.json)], guards: liveness.guards,
+      [.updateStatus(from: pod, to: changed.json)], guards: liveness.preconditions,
       event: .warning(pod, "NodeNotReady", "Node is not ready"))
   }
 }

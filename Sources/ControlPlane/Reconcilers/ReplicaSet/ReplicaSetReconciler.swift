@@ -66,7 +66,7 @@ public struct ReplicaSetReconciler: WorkloadController {
       }
     } else if missing > 0 {
       for _ in 0..<min(missing, control.creationsMax) {
-        let name = ObjectNames.generateName("\(set.meta.name)-", &context.random)
+        let name = ObjectNameGenerator.generateName("\(set.meta.name)-", &context.random)
         steps.append(control.createStep(spec.template.makePod(named: name, of: set)))
       }
     }

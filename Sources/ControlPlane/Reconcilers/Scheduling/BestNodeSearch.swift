@@ -12,7 +12,7 @@ struct BestNodeSearch {
   /// The part of a `PodSchedulingSignature` that a `NodeRanking` depends on.
   private struct RankingCacheKey: Hashable {
     let requirements: PodRequirements
-    let siblings: DefaultSpreadGroup?
+    let spreadGroup: DefaultSpreadGroup?
     let images: [String]
     let scheduler: String
   }
@@ -31,7 +31,8 @@ struct BestNodeSearch {
     }
     guard signature.requirements.pinnedNode == nil else { return nil }
     let template = RankingCacheKey(
-      requirements: signature.requirements, siblings: signature.siblings, images: signature.images,
+      requirements: signature.requirements, spreadGroup: signature.spreadGroup,
+      images: signature.images,
       scheduler: signature.scheduler)
     let isPlain = filters.volumes == nil && filters.devices == nil && filters.topology.isEmpty
     let ranked =

@@ -6,7 +6,7 @@ import Objects
 struct PodSchedulingSignature: Hashable {
   let requirements: PodRequirements
   let podClass: PodEquivalenceClass
-  let siblings: DefaultSpreadGroup?
+  let spreadGroup: DefaultSpreadGroup?
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
   let mayPreempt: Bool
@@ -23,7 +23,7 @@ struct PodSchedulingSignature: Hashable {
     let (assigned, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
     requirements = assigned.requirements
     podClass = assigned.podClass
-    siblings = assigned.siblings
+    spreadGroup = assigned.spreadGroup
     priority = assigned.priority
     mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName

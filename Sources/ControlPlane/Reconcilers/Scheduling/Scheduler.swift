@@ -40,7 +40,7 @@ public struct Scheduler: Reconciler {
   {
     guard !view.pods(onNode: "").isEmpty else { return [] }
     if [old, new].contains(where: { $0.map(awaitsScheduling) ?? false }) { return [.everything] }
-    var changes = ClusterChanges()
+    var changes = RequeueTriggers()
     changes.record(old: old, new: new)
     return changes.isEmpty ? [] : [.everything]
   }

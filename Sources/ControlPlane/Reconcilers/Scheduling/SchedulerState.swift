@@ -9,7 +9,7 @@ struct SchedulerState: ClusterViewIndex {
   private(set) var snapshot: SchedulerSnapshot
   private(set) var queue = SchedulingQueue()
   private var search = BestNodeSearch()
-  private var changes = ClusterChanges()
+  private var changes = RequeueTriggers()
   private var provisioning = ProvisioningBackoff()
   private var deviceBackoff = DeviceSearchBackoff()
   /// The pods for which the last plan reserved capacity. Another pod may have been unschedulable
@@ -44,7 +44,7 @@ struct SchedulerState: ClusterViewIndex {
       changes.recordRemoval(of: assigned, from: assigned.node)
     }
     queue.reactivateBuckets(by: changes, in: snapshot)
-    changes = ClusterChanges()
+    changes = RequeueTriggers()
     var plan = ReconcilePlan(order: .independent)
     var round = SchedulingRound(view, scheduler.configuration.profiles, context)
     let (cursors, start) = (activeBucketCursors(in: view), round.checkpoint)

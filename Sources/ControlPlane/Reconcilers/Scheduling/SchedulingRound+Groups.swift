@@ -33,7 +33,7 @@ extension SchedulingRound {
         (failure, failedSignatures[signature]) = (failure ?? verdict, verdict)
         // The pod's bucket may stay active for a long time, so clear its nomination now to release
         // the reserved capacity.
-        let report = UnschedulableStatusUpdate(pod: pod, verdict: verdict, now: context.now)
+        let report = UnschedulableStatusUpdate(pod: pod, diagnosis: verdict, now: context.now)
         if pod.nominatedNode != nil, let step = report.step { reportSteps.append(step) }
       } else {
         placements.append((pod, placement))

@@ -22,7 +22,7 @@ extension SchedulingRound {
     let node = snapshot.nodes[nodeIndex].name
     guard pod.nominatedNode != node else { return [] }
     let report = UnschedulableStatusUpdate(
-      pod: pod, verdict: verdict, nominatedNode: node, now: context.now)
+      pod: pod, diagnosis: verdict, nominatedNode: node, now: context.now)
     return report.step.map { [$0] } ?? []
   }
 
@@ -46,7 +46,7 @@ extension SchedulingRound {
     return choice.victims.compactMap { victim in
       var step = budgets.evictionStep(
         of: victim.pod, options, isForced: choice.isForced, at: context.now)
-      step?.guards += [.unchanged(pod), .unchanged(node.object)]
+      step?.preconditions += [.unchanged(pod), .unchanged(node.object)]
       step?.event = PlannedEvent.normal(
         victim.pod, "Preempted", "Preempted by pod \(pod.qualifiedName) on node \(node.name)")
       return step

@@ -139,11 +139,11 @@ struct SchedulingRound {
     var (steps, guards, isReady) = ([WriteStep](), [StepPrecondition](), true)
     if let claims = filters.volumes {
       steps = volumes.reserveVolumes(claims, on: snapshot.nodes[nodeIndex])
-      (guards, isReady) = (claims.guards, claims.isReady)
+      (guards, isReady) = (claims.preconditions, claims.isReady)
     }
     if let claims = filters.devices {
       steps += devices.reserveDevices(claims, for: pod, on: snapshot.nodes[nodeIndex])
-      if let more = devices.bindingGuards(of: claims, for: pod) {
+      if let more = devices.bindingPreconditions(of: claims, for: pod) {
         guards += more
       } else {
         isReady = false

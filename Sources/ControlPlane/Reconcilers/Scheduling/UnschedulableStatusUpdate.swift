@@ -10,7 +10,7 @@ import ReconcilerKit
 /// limit the load from many pending pods.
 struct UnschedulableStatusUpdate {
   let pod: StoredObject
-  let verdict: UnschedulableDiagnosis
+  let diagnosis: UnschedulableDiagnosis
   /// The node on which pods are being preempted for this pod.
   var nominatedNode: String?
   let now: WallTime
@@ -43,15 +43,15 @@ struct UnschedulableStatusUpdate {
       && pod.nominatedNode == nominatedNode
   }
 
-  private var hasMessage: Bool { condition?.message == verdict.message }
+  private var hasMessage: Bool { condition?.message == diagnosis.message }
 
   private var conditionStep: WriteStep {
     var changed = CoreV1.Pod(pod)
     changed.status.conditions.set(
-      Condition("PodScheduled", "False", "Unschedulable", verdict.message), at: now)
+      Condition("PodScheduled", "False", "Unschedulable", diagnosis.message), at: now)
     changed.status.nominatedNodeName = nominatedNode ?? ""
-    let event = PlannedEvent.warning(pod, "FailedScheduling", verdict.message)
-    let hasNewReasons = !verdict.hasSameReasons(of: condition?.message ?? "")
+    let event = PlannedEvent.warning(pod, "FailedScheduling", diagnosis.message)
+    let hasNewReasons = !diagnosis.hasSameReasons(of: condition?.message ?? "")
     return WriteStep(
       [.updateStatus(from: pod, to: changed.json)], event: hasNewReasons ? event : nil)
   }
@@ -62,13 +62,13 @@ struct UnschedulableStatusUpdate {
 
   /// The annotation's value: a JSON object with the current time and each node's reason.
   private var newAnnotation: String {
-    "{\"time\":\"\(now.rfc3339)\",\(verdict.json.dropFirst())"
+    "{\"time\":\"\(now.rfc3339)\",\(diagnosis.json.dropFirst())"
   }
 
   /// Whether the stored annotation has the current reasons. Its timestamp is ignored.
   private var hasVerdicts: Bool {
     let known = storedAnnotation.utf8
-    let expected = verdict.json.utf8.dropFirst()
+    let expected = diagnosis.json.utf8.dropFirst()
     return known.count == newAnnotation.utf8.count
       && known.suffix(expected.count).elementsEqual(expected)
   }

@@ -15,7 +15,7 @@ struct StatefulSetRollout {
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private let stuck: Set<Int64>
-  private var decision = WorkloadSetPlan()
+  private var setPlan = WorkloadSetPlan()
   /// The ordinals whose pod this plan deletes.
   private var deleted: Set<Int64> = []
 
@@ -32,22 +32,22 @@ struct StatefulSetRollout {
   }
 
   mutating func planPodChanges() -> WorkloadSetPlan {
-    decision.status = members.status
+    setPlan.status = members.status
     let pods = members.descending
     // Claims must have the right owner before their pod is deleted.
-    decision.steps =
+    setPlan.steps =
       claims.ownerUpdateSteps()
       + pods.compactMap { members.identity($0.ordinal).restoreLabelsStep($0.pod.object) }
-    guard decision.steps.isEmpty else { return decision }
+    guard setPlan.steps.isEmpty else { return setPlan }
     let replicas = pods.filter { members.desiredOrdinals.contains($0.ordinal) }
     let surplus = pods.filter { !members.desiredOrdinals.contains($0.ordinal) }
     let unhealthy = members.desiredOrdinals.count - replicas.count(where: \.pod.isHealthy)
     createMissingPods()
-    if isOrdered, unhealthy > 0 { return decision }
+    if isOrdered, unhealthy > 0 { return setPlan }
     deleteExcessPods(surplus)
-    if isOrdered, !surplus.isEmpty { return decision }
+    if isOrdered, !surplus.isEmpty { return setPlan }
     updateOutdatedPods(replicas, unhealthy: unhealthy)
-    return decision
+    return setPlan
   }
 
   private mutating func createMissingPods() {
@@ -55,35 +55,35 @@ struct StatefulSetRollout {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
       if let pod { repairPod(pod, at: ordinal) } else { createPod(ordinal) }
-      if isOrdered || decision.steps.count >= creationsMax { return }
+      if isOrdered || setPlan.steps.count >= creationsMax { return }
     }
   }
 
   private mutating func createPod(_ ordinal: Int64) {
     let identity = members.identity(ordinal)
     guard let usable = claims.usableClaims(by: identity) else {
-      decision.steps += claims.createSteps(for: identity)
+      setPlan.steps += claims.createSteps(for: identity)
       return
     }
     let revision = ordinal < members.partitionOrdinal ? members.current : members.set.updateRevision
     var step = control.createStep(
       identity.makePod(of: revision), message: successMessage("create", ordinal))
-    step.guards += usable.map(StepPrecondition.exists)
+    step.preconditions += usable.map(StepPrecondition.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
-      step.guards.append(.unchanged(predecessor.object))
+      step.preconditions.append(.unchanged(predecessor.object))
     }
-    decision.steps.append(step)
+    setPlan.steps.append(step)
   }
 
   private mutating func repairPod(_ pod: WorkloadSetPod, at ordinal: Int64) {
     if pod.isTerminal {
       let wait = Self.replacementAgeMin - pod.age(at: members.set.now)
-      if wait > .zero { decision.requeueDelays.append(wait) } else { delete(pod, at: ordinal) }
+      if wait > .zero { setPlan.requeueDelays.append(wait) } else { delete(pod, at: ordinal) }
     } else if stuck.contains(ordinal) {
       delete(pod, at: ordinal)
     } else if pod.object.pod?.phase == .pending, !pod.isTerminating {
       // A claim may have been deleted before the pod was scheduled.
-      decision.steps += claims.createSteps(for: members.identity(ordinal))
+      setPlan.steps += claims.createSteps(for: members.identity(ordinal))
     }
   }
 
@@ -129,7 +129,7 @@ struct StatefulSetRollout {
 
   private mutating func delete(_ pod: WorkloadSetPod, at ordinal: Int64) {
     guard !pod.isTerminating, deleted.insert(ordinal).inserted else { return }
-    decision.steps.append(
+    setPlan.steps.append(
       control.deleteStep(pod.object, message: successMessage("delete", ordinal)))
   }
 

@@ -55,7 +55,7 @@ struct PersistentVolume {
     claimKey.flatMap { VolumeClaim(view[$0]) }.flatMap { isReserved(for: $0) ? $0 : nil }
   }
 
-  func claimGuards(in view: ClusterView) -> [StepPrecondition] {
+  func claimPreconditions(in view: ClusterView) -> [StepPrecondition] {
     claimKey.map { [.unchangedOrAbsent($0, in: view)] } ?? []
   }
 

@@ -32,7 +32,7 @@ struct VolumeClaim {
 
   /// Returns the UID under which nodes retain the claim's data after its deletion.
   func volumeOwnerUID(in view: ClusterView) -> String? {
-    view[namespaceKey].map { VolumeRecovery.ownerUID(ofNamespace: $0.meta) }
+    view[namespaceKey].map { VolumeRecoveryConstants.ownerUID(ofNamespace: $0.meta) }
   }
 
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }

@@ -76,24 +76,24 @@ struct ContainerStatusReport {
   }
 
   /// Explains a container failure that will not resolve automatically; nil if there is none.
-  var problem: Explanation? {
+  var problem: StatusExplanation? {
     let image = awaitedVolumeImage ?? spec?.image ?? ""
     let policy = awaitedVolumeImage == nil ? "imagePullPolicy" : "the volume's pullPolicy"
     switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
-      return Explanation(
+      return StatusExplanation(
         "the image \(image) cannot be pulled", pullFailure,
         suggestion: "check the image name, the registry and the pod's imagePullSecrets")
     case "ErrImageNeverPull":
-      return Explanation(
+      return StatusExplanation(
         "the image \(image) is not on the node, and \(policy) is Never",
         suggestion: "load it with 'keelson image load', or change \(policy)")
     case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
-      return Explanation(
+      return StatusExplanation(
         "\(title) cannot be created", waitingMessage ?? "the node reported no reason")
     default:
       guard isCrashLooping, let terminationDescription else { return nil }
-      return Explanation(
+      return StatusExplanation(
         "\(title) keeps exiting",
         "after \(pluralize(restarts, "restart")) it \(terminationDescription)",
         suggestion: suggestion)

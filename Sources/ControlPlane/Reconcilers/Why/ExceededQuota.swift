@@ -20,12 +20,12 @@ struct ExceededQuota {
     }
   }
 
-  func explanation(forPods count: Int64) -> Explanation {
+  func explanation(forPods count: Int64) -> StatusExplanation {
     let uses = resources.map { "\($0.name) usage is \($0.used) of \($0.hard)" }
     let needs = resources.map { resource in
       "\(resource.name)=\(Self.sum(resource.used, count, times: resource.asked))"
     }
-    return Explanation(
+    return StatusExplanation(
       "resourcequota/\(quota) does not allow another pod", formatList(uses),
       suggestion: "raise the quota to \(formatList(needs))")
   }

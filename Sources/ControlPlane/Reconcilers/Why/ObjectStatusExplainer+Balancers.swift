@@ -16,30 +16,30 @@ extension ObjectStatusExplainer {
     "SyncLoadBalancerFailed": "fix that error; the provider is called again within five minutes",
   ]
 
-  func explainReportedProblem(of service: LoadBalancerService) -> Explanation? {
+  func explainReportedProblem(of service: LoadBalancerService) -> StatusExplanation? {
     guard let state = service.conditions[LoadBalancerService.conditionType], state.status != "True"
     else { return nil }
     return explainMissingLeader(of: "load-balancer")
-      ?? Explanation(
+      ?? StatusExplanation(
         state.message.isEmpty ? "its load balancer is not ready" : state.message,
         suggestion: Self.balancerSuggestions[state.reason])
   }
 
   /// Returns nil for a Service whose load balancer is working.
-  func explainProblem(ofBalancer service: LoadBalancerService) -> Explanation? {
+  func explainProblem(ofBalancer service: LoadBalancerService) -> StatusExplanation? {
     if let reported = explainReportedProblem(of: service) { return reported }
     guard service.ingress.isEmpty else { return nil }
     if let name = service.spec.loadBalancerClass, BalancerClass(rawValue: name) == nil {
-      return Explanation(
+      return StatusExplanation(
         "no controller for loadBalancerClass \(name) has assigned an address",
         suggestion: "start that controller, or recreate the Service with the class "
           + BalancerClass.local.rawValue)
     }
     if let notRunning = explainMissingLeader(of: "load-balancer") { return notRunning }
     if service.object.meta.finalizers.contains(CloudBalancerPlanner.finalizer) {
-      return Explanation("the cloud provider is still creating its load balancer")
+      return StatusExplanation("the cloud provider is still creating its load balancer")
     }
-    return Explanation(
+    return StatusExplanation(
       "the cluster has no load balancer address pool",
       suggestion: "set one with 'keelson up --load-balancer-pool', or use the Service's node port")
   }

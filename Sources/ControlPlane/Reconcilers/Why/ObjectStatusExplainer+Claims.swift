@@ -5,7 +5,7 @@ import ReconcilerKit
 
 extension ObjectStatusExplainer {
   /// `followsPods` is false if a pod's explanation led here, which prevents a cycle.
-  func explain(claim: VolumeClaim, followsPods: Bool) -> Explanation {
+  func explain(claim: VolumeClaim, followsPods: Bool) -> StatusExplanation {
     let (title, volume) = (claim.object.title, "persistentvolume/\(claim.volumeName)")
     switch claim.phase {
     case "Bound":
@@ -15,9 +15,10 @@ extension ObjectStatusExplainer {
       let report = latestVolumeProblem(of: claim.object).map {
         ", but its node has reported: \($0)"
       }
-      return Explanation("\(title) is bound to \(volume)" + (report ?? ""))
+      return StatusExplanation("\(title) is bound to \(volume)" + (report ?? ""))
     case "Lost":
-      return Explanation("\(title) is lost", "\(volume) was deleted or is bound to another PVC")
+      return StatusExplanation(
+        "\(title) is lost", "\(volume) was deleted or is bound to another PVC")
     default:
       return explainBindingBlocker(to: claim, followsPods: followsPods).prependingEffect(
         "\(title) is Pending")
@@ -25,7 +26,7 @@ extension ObjectStatusExplainer {
   }
 
   /// Explains why the node that has a claim's local volume does not work.
-  private func explainNodeFailure(of claim: VolumeClaim) -> Explanation? {
+  private func explainNodeFailure(of claim: VolumeClaim) -> StatusExplanation? {
     let terms = view[claim.volumeKey]?.json["spec"]?["nodeAffinity"]?["required"]?[
       "nodeSelectorTerms"]
     let term = terms?.array?.count == 1 ? terms?[0] : nil
@@ -45,26 +46,27 @@ extension ObjectStatusExplainer {
     newestWarningMessage(about: claim, reasons: ["VolumeConditionAbnormal"])
   }
 
-  private func explainBindingBlocker(to claim: VolumeClaim, followsPods: Bool) -> Explanation {
+  private func explainBindingBlocker(to claim: VolumeClaim, followsPods: Bool) -> StatusExplanation
+  {
     let notRunning = explainMissingLeader(
       of: "persistentvolume-binder", waitingSince: claim.meta.creationTime)
     if isPartial {
       return notRunning
-        ?? Explanation(newestWarningMessage(about: claim.object) ?? "it has no volume yet")
+        ?? StatusExplanation(newestWarningMessage(about: claim.object) ?? "it has no volume yet")
     }
-    let unbound = notRunning ?? Explanation("it is about to be bound")
+    let unbound = notRunning ?? StatusExplanation("it is about to be bound")
     guard claim.volumeName.isEmpty else {
       let title = "persistentvolume/\(claim.volumeName)"
       guard let volume = PersistentVolume(view[claim.volumeKey]) else {
-        return Explanation("it requests \(title), which does not exist")
+        return StatusExplanation("it requests \(title), which does not exist")
       }
       let classes = [claim.className, volume.className].map { $0 ?? "" }
       if volume.isFree, classes[0] != classes[1] {
-        return Explanation(
+        return StatusExplanation(
           "its StorageClass is \"\(classes[0])\", but \(title) has \"\(classes[1])\"",
           suggestion: "recreate the PVC with storageClassName: \"\(classes[1])\"")
       }
-      return newestWarningMessage(about: claim.object).map { Explanation($0) } ?? unbound
+      return newestWarningMessage(about: claim.object).map { StatusExplanation($0) } ?? unbound
     }
     let storage = claim.storageClass(in: view)
     let hasMatch =
@@ -77,12 +79,12 @@ extension ObjectStatusExplainer {
     if storage?.waitsForConsumer == true, claim.selectedNode == nil {
       guard let pod = view.members(of: .users(ofClaim: claim.key)).first(where: \.isActivePod)
       else {
-        return Explanation(
+        return StatusExplanation(
           "its StorageClass waits for the first consumer, and no pod uses the PVC",
           suggestion: "create a pod that uses it")
       }
       if pod.pod?.node.isEmpty == false {
-        return Explanation(
+        return StatusExplanation(
           "\(pod.title) sets nodeName and bypasses the scheduler, so no volume was requested",
           suggestion: "use nodeSelector instead of nodeName in that pod")
       }
@@ -91,28 +93,30 @@ extension ObjectStatusExplainer {
     guard let storage, !hasMatch else { return unbound }
     guard storage.provisioner == LocalProvisioner.identity else {
       let failure = newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"])
-      return Explanation(
+      return StatusExplanation(
         "the provisioner \(storage.provisioner) has not created a volume for it"
           + (failure.map { ": \($0)" } ?? ""),
         suggestion: "start that provisioner, or use a StorageClass with the provisioner "
           + LocalProvisioner.identity)
     }
     return claim.selectedNode.flatMap(explainProblem(ofNode:)) ?? notRunning
-      ?? Explanation(newestWarningMessage(about: claim.object) ?? "its volume is being provisioned")
+      ?? StatusExplanation(
+        newestWarningMessage(about: claim.object) ?? "its volume is being provisioned")
   }
 
-  private func explainMissingVolume(for claim: VolumeClaim, _ storage: StorageClass?) -> Explanation
+  private func explainMissingVolume(for claim: VolumeClaim, _ storage: StorageClass?)
+    -> StatusExplanation
   {
     if let name = claim.className, !name.isEmpty, storage == nil,
       !PersistentVolume.unreservedVolumes(in: view).contains(where: { $0.className == name })
     {
       let names = view.objects(.storageClass).map(\.meta.name).sorted()
-      return Explanation(
+      return StatusExplanation(
         "the StorageClass \(name) does not exist, and no available volume has that class",
         suggestion: "create the StorageClass"
           + (names.isEmpty ? "" : ", or recreate the PVC with the class \(names[0])"))
     }
-    var explanation = Explanation(
+    var explanation = StatusExplanation(
       "no available PersistentVolume matches it, and no StorageClass provisions one",
       suggestion:
         "create a PersistentVolume of \(claim.request) with the same class and access modes")

@@ -21,7 +21,7 @@ extension ObjectStatusExplainer {
   ]
 
   /// `visited` are the objects visited so far, because owners may form a cycle.
-  func explainDeletion(of object: StoredObject, visited: Set<StoreKey> = []) -> Explanation {
+  func explainDeletion(of object: StoredObject, visited: Set<StoreKey> = []) -> StatusExplanation {
     // The deletion timestamp is the end of the grace period.
     let start = object.meta.deletionTime?.adding(
       seconds: -max(0, object.meta.deletionGraceSeconds ?? 0))
@@ -32,7 +32,7 @@ extension ObjectStatusExplainer {
   }
 
   private func explainDeletionBlocker(on object: StoredObject, visited: Set<StoreKey>)
-    -> Explanation
+    -> StatusExplanation
   {
     let kind = object.objectKey?.kind
     if kind == .namespace, let content = explainRemainingContent(in: object, visited: visited) {
@@ -48,7 +48,7 @@ extension ObjectStatusExplainer {
         object.pod?.resourceClaims.isEmpty == false
         ? "check that the DRA drivers of its claims are running on that node" : nil
       return explainProblem(ofNode: node) ?? explainMissingLeader(of: "node-lifecycle")
-        ?? Explanation(
+        ?? StatusExplanation(
           "node/\(node) is stopping it, with a grace period of \(grace)s", suggestion: suggestion)
     }
     for finalizer in finalizers {
@@ -56,7 +56,7 @@ extension ObjectStatusExplainer {
     }
     let foreign = CoreV1.Namespace(object).spec.finalizers
     if kind == .namespace, let name = foreign.first(where: { $0 != "kubernetes" }) {
-      return Explanation(
+      return StatusExplanation(
         "no controller has removed \(name) from spec.finalizers",
         suggestion: "start its controller, or remove the entry through the finalize subresource")
     }
@@ -65,14 +65,14 @@ extension ObjectStatusExplainer {
     // reconciler.
     return explainMissingLeader(
       of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
-      ?? Explanation(
+      ?? StatusExplanation(
         newestWarningMessage(about: object) ?? "the \(owner) reconciler has not finished yet")
   }
 
   /// Explains the object in the namespace that is least likely to be deleted without intervention.
   /// Returns nil for an empty namespace.
   private func explainRemainingContent(in namespace: StoredObject, visited: Set<StoreKey>)
-    -> Explanation?
+    -> StatusExplanation?
   {
     let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)
     let all = kinds.flatMap { view.objects($0, in: namespace.meta.name) }
@@ -85,7 +85,7 @@ extension ObjectStatusExplainer {
       (blocked ?? terminating.first { $0.pod != nil } ?? terminating.first).map {
         explainDeletion(of: $0, visited: visited)
       } ?? explainMissingLeader(of: "namespace")
-      ?? Explanation("it still contains \(pluralize(all.count, "object"))")
+      ?? StatusExplanation("it still contains \(pluralize(all.count, "object"))")
     explanation.table =
       [["REMAINS", "FINALIZERS"]]
       + all.map { [$0.title, $0.meta.finalizers.joined(separator: ",")] }
@@ -96,7 +96,7 @@ extension ObjectStatusExplainer {
   /// waiting.
   private func explainFinalizerWait(
     of object: StoredObject, by finalizer: String, visited: Set<StoreKey>
-  ) -> Explanation? {
+  ) -> StatusExplanation? {
     let others: [StoredObject]
     switch finalizer {
     case GarbageCollector.foregroundFinalizer:
@@ -116,7 +116,7 @@ extension ObjectStatusExplainer {
       }
     case ServiceCIDRReconciler.finalizer:
       return NetworkingV1.ServiceCIDR(object).status.conditions.first { $0.reason == "Terminating" }
-        .map { Explanation($0.message, suggestion: "delete that Service first") }
+        .map { StatusExplanation($0.message, suggestion: "delete that Service first") }
     case AttributesClassProtection.finalizer:
       others = [Kind.persistentVolumeClaim, .persistentVolume].flatMap { view.objects($0) }.filter {
         $0.json["spec"]?["volumeAttributesClassName"]?.string == object.meta.name
@@ -128,7 +128,7 @@ extension ObjectStatusExplainer {
     guard let other = others.first(where: { !visited.contains($0.key) }) else { return nil }
     if other.meta.isBeingDeleted { return explainDeletion(of: other, visited: visited) }
     guard finalizer != GarbageCollector.foregroundFinalizer else { return nil }
-    return Explanation(
+    return StatusExplanation(
       "\(other.title) still uses it (finalizer \(finalizer))",
       suggestion: "delete \(other.title) first")
   }
@@ -136,7 +136,7 @@ extension ObjectStatusExplainer {
   /// Explains a third-party finalizer. Kubernetes does not record its owner, but the field manager
   /// that wrote it is usually its controller, whose pods usually have the same name.
   private func explainThirdPartyFinalizer(of finalizer: String, on object: StoredObject)
-    -> Explanation
+    -> StatusExplanation
   {
     let index = object.meta.finalizers.firstIndex(of: finalizer) ?? 0
     let patch = #"[{"op":"remove","path":"/metadata/finalizers/\#(index)"}]"#
@@ -148,7 +148,7 @@ extension ObjectStatusExplainer {
     let skipping = "skip the cleanup with: \(command)"
     guard let writer, !writer.hasPrefix("kubectl"), writer != "keelson" else {
       let domain = finalizer.prefix { $0 != "/" }
-      return Explanation(
+      return StatusExplanation(
         cause, "no controller for \(domain) has removed it",
         suggestion: "start that controller, or \(skipping)")
     }
@@ -158,11 +158,11 @@ extension ObjectStatusExplainer {
         isPartial
         ? "none of the pods that you are allowed to list has that name"
         : "no pod with that name is running"
-      return Explanation(
+      return StatusExplanation(
         cause, "its controller \(writer) has not removed it, and \(absent)",
         suggestion: "start that controller, or \(skipping)")
     }
-    return Explanation(
+    return StatusExplanation(
       cause, "its controller \(writer) has not removed it",
       suggestion: "check the pod \(pod.qualifiedName), or \(skipping)")
   }

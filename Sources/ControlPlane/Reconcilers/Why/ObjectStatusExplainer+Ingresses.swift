@@ -14,25 +14,26 @@ extension ObjectStatusExplainer {
     }
   }
 
-  func explain(ingress: StoredObject) -> Explanation {
+  func explain(ingress: StoredObject) -> StatusExplanation {
     if isPartial { return explainReportedState(of: ingress) }
     let placement = IngressNodeAssignment(ingress, in: view)
     let isServed = !placement.addresses.isEmpty
     let state = "\(ingress.title) is \(isServed ? "only partly served" : "not served")"
-    if let fault = placement.faults.first(where: { $0.reason != .ignoredAnnotation }) {
-      var explanation = Explanation(state, formatAsClause(of: fault.message))
-      explanation.notes = placement.faults.map(\.message)
+    if let fault = placement.problems.first(where: { $0.reason != .ignoredAnnotation }) {
+      var explanation = StatusExplanation(state, formatAsClause(of: fault.message))
+      explanation.notes = placement.problems.map(\.message)
       return explanation
     }
     guard let record = placement.record else {
-      return Explanation(
+      return StatusExplanation(
         "\(ingress.title) is not handled by Keelson",
         "it has no IngressClass with the controller \(IngressClasses.controller)")
     }
-    let hint = placement.faults.first.map { formatAsClause(of: $0.message) }
+    let hint = placement.problems.first.map { formatAsClause(of: $0.message) }
     guard isServed else {
       let nodeCause = placement.records.keys.sorted().compactMap(explainProblem(ofNode:)).first
-      let wait = Explanation("'keelson proxy' has not loaded it on any node yet", suggestion: hint)
+      let wait = StatusExplanation(
+        "'keelson proxy' has not loaded it on any node yet", suggestion: hint)
       return (explainMissingLeader(of: "ingress") ?? nodeCause ?? wait).prependingEffect(state)
     }
     let services = record.backends.map(\.service).compactMap {
@@ -41,16 +42,16 @@ extension ObjectStatusExplainer {
     if let empty = services.first(where: { readyEndpointCount(of: $0) == 0 }) {
       return explain(service: empty).prependingEffect("\(ingress.title) returns 503")
     }
-    return Explanation(
+    return StatusExplanation(
       "\(ingress.title) is served at \(formatList(placement.addresses))", suggestion: hint)
   }
 
   /// Uses the status and the events, for a user who may not read the classes and the nodes.
-  private func explainReportedState(of object: StoredObject) -> Explanation {
+  private func explainReportedState(of object: StoredObject) -> StatusExplanation {
     let (ingress, warning) = (NetworkingV1.Ingress(object), newestWarningMessage(about: object))
     let addresses = ingress.status.loadBalancer.ingress.map { $0.ip.isEmpty ? $0.hostname : $0.ip }
     guard !addresses.isEmpty else {
-      return Explanation(
+      return StatusExplanation(
         "\(object.title) is not served", warning ?? "no controller has given it an address",
         suggestion: warning == nil ? "ask an administrator to check its IngressClass" : nil)
     }
@@ -59,12 +60,13 @@ extension ObjectStatusExplainer {
       guard let name = backend.service?.name else { continue }
       let effect = "\(object.title) returns 503"
       guard let service = view[ObjectKey(.service, namespace: object.meta.namespace, name: name)]
-      else { return Explanation(effect, "service/\(name) does not exist") }
+      else { return StatusExplanation(effect, "service/\(name) does not exist") }
       if readyEndpointCount(of: service) == 0 {
         return explain(service: service).prependingEffect(effect)
       }
     }
     let state = "\(object.title) is served at \(formatList(addresses))"
-    return Explanation(state + (warning.map { ", but its last warning was that \($0)" } ?? ""))
+    return StatusExplanation(
+      state + (warning.map { ", but its last warning was that \($0)" } ?? ""))
   }
 }

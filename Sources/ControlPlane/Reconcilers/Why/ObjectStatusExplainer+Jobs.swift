@@ -4,10 +4,10 @@ import Objects
 import ReconcilerKit
 
 extension ObjectStatusExplainer {
-  func explain(job: StoredObject) -> Explanation {
+  func explain(job: StoredObject) -> StatusExplanation {
     let (spec, status) = (BatchV1.Job(job).spec, BatchV1.Job(job).status)
     let conditions = status.conditions
-    if conditions.isTrue("Complete") { return Explanation("\(job.title) is complete") }
+    if conditions.isTrue("Complete") { return StatusExplanation("\(job.title) is complete") }
     let pods = view.pods(of: job).sorted { $0.createRevision > $1.createRevision }
     if let verdict = ["Failed", "FailureTarget"].first(where: conditions.isTrue) {
       return explainFailure(of: job, conditions[verdict], pods).prependingEffect(
@@ -16,11 +16,11 @@ extension ObjectStatusExplainer {
     let state =
       "\(job.title) has \(status.succeeded) of \(pluralize(spec.completions ?? 1, "completion"))"
     if spec.suspend == true {
-      return Explanation(state, "it is suspended", suggestion: "set spec.suspend to false")
+      return StatusExplanation(state, "it is suspended", suggestion: "set spec.suspend to false")
     }
-    if spec.parallelism == 0 { return Explanation(state, "its parallelism is 0") }
+    if spec.parallelism == 0 { return StatusExplanation(state, "its parallelism is 0") }
     if let manager = spec.managedBy, manager != "kubernetes.io/job-controller" {
-      return Explanation(
+      return StatusExplanation(
         state, "it is managed by \(manager)", suggestion: "check that this controller is running")
     }
     let active = pods.filter(\.isActivePod)
@@ -28,7 +28,7 @@ extension ObjectStatusExplainer {
       return explain(pod: stuck).prependingEffect(state)
     }
     guard active.isEmpty else {
-      return Explanation(
+      return StatusExplanation(
         state,
         "\(pluralize(active.count, "pod")) \(active.count == 1 ? "is" : "are") still running")
     }
@@ -36,19 +36,19 @@ extension ObjectStatusExplainer {
   }
 
   private func explainFailure(of job: StoredObject, _ verdict: Condition?, _ pods: [StoredObject])
-    -> Explanation
+    -> StatusExplanation
   {
     let spec = BatchV1.Job(job).spec
     if verdict?.reason == "DeadlineExceeded" {
       let seconds = spec.activeDeadlineSeconds ?? 0
-      return Explanation("it ran longer than its activeDeadlineSeconds (\(seconds))")
+      return StatusExplanation("it ran longer than its activeDeadlineSeconds (\(seconds))")
     }
     let reason =
       verdict?.reason == "BackoffLimitExceeded"
       ? "it reached its backoffLimit (\(spec.backoffLimit ?? 0))"
       : formatAsClause(of: verdict?.message ?? "")
     guard let pod = pods.first(where: { $0.pod?.phase == .failed }) else {
-      return Explanation(reason)
+      return StatusExplanation(reason)
     }
     return explain(pod: pod).prependingEffect(reason)
   }

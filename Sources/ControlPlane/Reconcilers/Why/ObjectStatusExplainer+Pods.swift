@@ -4,10 +4,10 @@ import Objects
 import ReconcilerKit
 
 extension ObjectStatusExplainer {
-  func explain(pod: StoredObject) -> Explanation {
-    guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
+  func explain(pod: StoredObject) -> StatusExplanation {
+    guard let info = pod.pod else { return StatusExplanation("\(pod.title) cannot be read") }
     if pod.meta.isBeingDeleted { return explainDeletion(of: pod) }
-    if info.phase == .succeeded { return Explanation("\(pod.title) has succeeded") }
+    if info.phase == .succeeded { return StatusExplanation("\(pod.title) has succeeded") }
     if info.phase == .failed {
       return explainFailure(of: pod).prependingEffect("\(pod.title) has failed")
     }
@@ -21,7 +21,7 @@ extension ObjectStatusExplainer {
     guard info.isReady else {
       return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)")
     }
-    var explanation = Explanation("\(pod.title) is ready on node/\(info.node)")
+    var explanation = StatusExplanation("\(pod.title) is ready on node/\(info.node)")
     if !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
     return explanation
   }
@@ -32,26 +32,27 @@ extension ObjectStatusExplainer {
     return !NodeLiveness.isKnownUnresponsive(node, in: view)
   }
 
-  private func explainFailure(of pod: StoredObject) -> Explanation {
+  private func explainFailure(of pod: StoredObject) -> StatusExplanation {
     let status = CoreV1.Pod(pod).status
     if let text = [status.message, status.reason].first(where: { !$0.isEmpty }) {
-      return Explanation(formatAsClause(of: text))
+      return StatusExplanation(formatAsClause(of: text))
     }
     for container in ContainerStatusReport.containerReports(of: pod) {
       guard let termination = container.terminationDescription, !container.hasSucceeded else {
         continue
       }
-      return Explanation("\(container.title) \(termination)", suggestion: container.suggestion)
+      return StatusExplanation(
+        "\(container.title) \(termination)", suggestion: container.suggestion)
     }
-    return Explanation("its node reported a failure without a reason")
+    return StatusExplanation("its node reported a failure without a reason")
   }
 
-  private func explainReadinessBlocker(to pod: StoredObject) -> Explanation {
+  private func explainReadinessBlocker(to pod: StoredObject) -> StatusExplanation {
     let containers = ContainerStatusReport.containerReports(of: pod)
     guard !containers.isEmpty else {
       // The dispatcher has no leader election, so check a reconciler in the same process.
       return explainMissingLeader(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
-        ?? Explanation("node/\(pod.pod?.node ?? "") has not reported its status yet")
+        ?? StatusExplanation("node/\(pod.pod?.node ?? "") has not reported its status yet")
     }
     if let cause = containers.lazy.compactMap(\.problem).first { return cause }
     guard let unready = containers.first(where: { !$0.isReady && !$0.hasSucceeded }) else {
@@ -60,9 +61,9 @@ extension ObjectStatusExplainer {
         !conditions.isTrue($0)
       }
       guard gates.isEmpty else {
-        return Explanation("its readiness gate \(formatList(gates)) is not True")
+        return StatusExplanation("its readiness gate \(formatList(gates)) is not True")
       }
-      return Explanation("its node has not reported it as ready yet")
+      return StatusExplanation("its node has not reported it as ready yet")
     }
     guard unready.isRunning else {
       let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
@@ -78,18 +79,18 @@ extension ObjectStatusExplainer {
       let message =
         (step == "FailedMount" ? volumeCause : nil) ?? unready.waitingMessage
         ?? newestWarningMessage(about: pod, reasons: reasons)
-      return message.map { Explanation("\(unready.title) cannot be set up", $0) }
-        ?? Explanation("\(unready.title) is being created, or its image is being pulled")
+      return message.map { StatusExplanation("\(unready.title) cannot be set up", $0) }
+        ?? StatusExplanation("\(unready.title) is being created, or its image is being pulled")
     }
     if let message = newestWarningMessage(about: pod, reasons: ["Unhealthy"]) {
-      return Explanation("\(unready.title) is failing a probe", message)
+      return StatusExplanation("\(unready.title) is failing a probe", message)
     }
     if let (name, seconds) = unready.delayedProbe {
-      return Explanation(
+      return StatusExplanation(
         "\(unready.title) is still starting",
         "its \(name) probe waits for initialDelaySeconds (\(seconds))")
     }
-    return Explanation(
+    return StatusExplanation(
       "\(unready.title) \(unready.isInit ? "is still running" : "is still starting")")
   }
 }

@@ -4,10 +4,10 @@ import Objects
 import ReconcilerKit
 
 extension ObjectStatusExplainer {
-  func explain(service: StoredObject) -> Explanation {
+  func explain(service: StoredObject) -> StatusExplanation {
     let spec = CoreV1.Service(service).spec
     if spec.type == "ExternalName" {
-      return Explanation("\(service.title) is a DNS alias for \(spec.externalName)")
+      return StatusExplanation("\(service.title) is a DNS alias for \(spec.externalName)")
     }
     let selector = spec.selector.entries.map { ($0.name, $0.value) }
     let balanced = LoadBalancerService(service)
@@ -16,7 +16,8 @@ extension ObjectStatusExplainer {
     }
     let endpoints = readyEndpointCount(of: service)
     if endpoints == 0, hasOnlyCompletedPods(selector, inNamespaceOf: service) {
-      return Explanation("\(service.title) has no endpoints, because all its pods have completed")
+      return StatusExplanation(
+        "\(service.title) has no endpoints, because all its pods have completed")
     }
     if let cause = explainTrafficBlocker(to: service, selector, endpoints: endpoints) {
       return cause.prependingEffect("\(service.title) has no ready endpoints")
@@ -25,7 +26,7 @@ extension ObjectStatusExplainer {
     if let cause = balanced.flatMap(explainProblem(ofBalancer:)) {
       return cause.prependingEffect("\(state), but its load balancer is not working")
     }
-    return Explanation(
+    return StatusExplanation(
       state,
       suggestion: undeclaredPortHint(
         of: service, selectedPods(by: selector, inNamespaceOf: service)))
@@ -45,10 +46,10 @@ extension ObjectStatusExplainer {
 
   private func explainTrafficBlocker(
     to service: StoredObject, _ selector: [(String, String)], endpoints: Int
-  ) -> Explanation? {
+  ) -> StatusExplanation? {
     guard !selector.isEmpty else {
       return endpoints > 0
-        ? nil : Explanation("it has no selector, and no endpoints were created for it")
+        ? nil : StatusExplanation("it has no selector, and no endpoints were created for it")
     }
     let selected = selectedPods(by: selector, inNamespaceOf: service)
     guard let first = selected.first else {
@@ -64,21 +65,21 @@ extension ObjectStatusExplainer {
       targets.allSatisfy({ if case .string(let name) = $0 { !names.contains(name) } else { false } }
       )
     {
-      return Explanation(
+      return StatusExplanation(
         "none of its pods has a port named \(name)", suggestion: "correct its targetPort")
     }
     guard endpoints == 0 else { return nil }
     return explainMissingLeader(of: "endpointslice")
-      ?? Explanation("its EndpointSlices are not updated yet")
+      ?? StatusExplanation("its EndpointSlices are not updated yet")
   }
 
   /// Explains a selector that matches no pod. The pod that differs in the fewest labels is most
   /// likely the intended one.
   private func explainSelectorMismatch(
     of selector: [(String, String)], inNamespaceOf service: StoredObject
-  ) -> Explanation {
+  ) -> StatusExplanation {
     let text = selector.map { "\($0)=\($1)" }.joined(separator: ",")
-    var explanation = Explanation("no pod in its namespace has the labels \(text)")
+    var explanation = StatusExplanation("no pod in its namespace has the labels \(text)")
     let pods = view.objects(.pod, in: service.meta.namespace).filter(\.isActivePod)
     for (name, value) in selector {
       let others = selector.filter { $0.0 != name }

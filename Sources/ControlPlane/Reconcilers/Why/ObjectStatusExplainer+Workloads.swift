@@ -6,7 +6,7 @@ import Registry
 
 /// Explains the workloads that keep a number of pods running.
 extension ObjectStatusExplainer {
-  func explain(workload: StoredObject) -> Explanation {
+  func explain(workload: StoredObject) -> StatusExplanation {
     let (spec, status) = (AnyKind.Workload(workload).spec, AnyKind.Workload(workload).status)
     let kind = workload.objectKey?.kind
     let replicas =
@@ -23,7 +23,7 @@ extension ObjectStatusExplainer {
     if progress?.reason == DeploymentRollout.replicaOverrideReason, unavailable.isEmpty,
       !status.conditions.isTrue("ReplicaFailure"), let message = progress?.message
     {
-      return Explanation("\(workload.title) is following its rollout strategy (\(message))")
+      return StatusExplanation("\(workload.title) is following its rollout strategy (\(message))")
     }
     let updated = kind == .deployment ? AppsV1.Deployment(workload).status.updatedReplicas : desired
     var state = "has \(available) of \(pluralize(desired, "pod")) available"
@@ -33,7 +33,7 @@ extension ObjectStatusExplainer {
       } else if updated < desired || !unavailable.isEmpty {
         state = "has not finished its rollout"
       } else {
-        return Explanation("\(workload.title) \(state)")
+        return StatusExplanation("\(workload.title) \(state)")
       }
     }
     let missing = max(1, desired - Int64(active.count))
@@ -43,13 +43,17 @@ extension ObjectStatusExplainer {
     return cause.prependingEffect("\(workload.title) \(state)")
   }
 
-  private func explainUnavailability(of pod: StoredObject, minReadySeconds: Int64) -> Explanation {
+  private func explainUnavailability(of pod: StoredObject, minReadySeconds: Int64)
+    -> StatusExplanation
+  {
     guard isServing(pod) else { return explain(pod: pod) }
     return explainClockSkew("\(pod.title) became ready", at: pod.pod?.readySince)
-      ?? Explanation("\(pod.title) has not been ready for minReadySeconds (\(minReadySeconds)) yet")
+      ?? StatusExplanation(
+        "\(pod.title) has not been ready for minReadySeconds (\(minReadySeconds)) yet")
   }
 
-  func explainStall(of workload: StoredObject, pods: [StoredObject], missing: Int64) -> Explanation
+  func explainStall(of workload: StoredObject, pods: [StoredObject], missing: Int64)
+    -> StatusExplanation
   {
     let status = AnyKind.Workload(workload).status
     let isUntouched = status.observedGeneration == 0 && pods.isEmpty
@@ -60,7 +64,7 @@ extension ObjectStatusExplainer {
     }
     if AppsV1.Deployment(workload).spec.paused {
       let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
-      return Explanation("it is paused", suggestion: "run '\(command)'")
+      return StatusExplanation("it is paused", suggestion: "run '\(command)'")
     }
     if !isPartial,
       let admissionFailure = explainAdmissionFailure(ofPodOf: workload, missing: missing)
@@ -70,7 +74,7 @@ extension ObjectStatusExplainer {
     // A webhook's rejection is only known from the controller's real attempt, which this condition
     // reports.
     if let failure = status.conditions["ReplicaFailure"]?.message {
-      return Explanation("its new pods are rejected", formatAsClause(of: failure))
+      return StatusExplanation("its new pods are rejected", formatAsClause(of: failure))
     }
     if let terminating = pods.first(where: \.meta.isBeingDeleted) {
       return explainDeletion(of: terminating)
@@ -79,15 +83,15 @@ extension ObjectStatusExplainer {
       return explain(pod: failed).prependingEffect("it is backing off after a pod failure")
     }
     if let progress = status.conditions["Progressing"], progress.status == "False" {
-      return Explanation(formatAsClause(of: progress.message))
+      return StatusExplanation(formatAsClause(of: progress.message))
     }
-    return Explanation(
+    return StatusExplanation(
       newestWarningMessage(about: workload) ?? "its controller has not finished reconciling it yet")
   }
 
   /// Runs admission for one more pod of the template. Returns nil if it would be admitted.
   private func explainAdmissionFailure(ofPodOf workload: StoredObject, missing: Int64)
-    -> Explanation?
+    -> StatusExplanation?
   {
     let template = AnyKind.Workload(workload).spec.template
     let pod = template.makePod(named: "trial-\(workload.meta.uid)", of: workload).json
@@ -102,7 +106,7 @@ extension ObjectStatusExplainer {
       return nil
     } catch .forbidden(_, _, let reason) {
       return ExceededQuota(reason)?.explanation(forPods: missing)
-        ?? Explanation("its new pods are rejected", formatAsClause(of: reason))
+        ?? StatusExplanation("its new pods are rejected", formatAsClause(of: reason))
     } catch {
       // Controllers add fields to their templates, so validation errors of the bare template are
       // ignored.

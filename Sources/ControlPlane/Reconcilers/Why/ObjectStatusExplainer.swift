@@ -57,7 +57,7 @@ public struct ObjectStatusExplainer {
     return (clusterWideKinds + defined).map { ($0, nil) } + near + kindSpecific
   }
 
-  public func explain(_ object: StoredObject) -> Explanation {
+  public func explain(_ object: StoredObject) -> StatusExplanation {
     if object.meta.isBeingDeleted { return explainDeletion(of: object) }
     if let claim = VolumeClaim(object) { return explain(claim: claim, followsPods: true) }
     switch object.objectKey?.kind {
@@ -70,10 +70,10 @@ public struct ObjectStatusExplainer {
     case .networkPolicy?: return explain(policy: object)
     case .node?:
       return explainProblem(ofNode: object.meta.name) ?? explainPressure(on: object)
-        ?? Explanation("\(object.title) is ready")
-    case .namespace?: return Explanation("\(object.title) is active")
+        ?? StatusExplanation("\(object.title) is ready")
+    case .namespace?: return StatusExplanation("\(object.title) is active")
     default:
-      return Explanation(
+      return StatusExplanation(
         "\(object.title) exists and is not being deleted; for details about this kind, use "
           + "'kubectl describe'")
     }
@@ -81,35 +81,37 @@ public struct ObjectStatusExplainer {
 
   // MARK: - Common causes
 
-  func explainMissingLeader(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
+  func explainMissingLeader(of reconciler: String, waitingSince: WallTime? = nil)
+    -> StatusExplanation?
+  {
     guard !elected.contains(reconciler) else { return nil }
     let isScheduler = reconciler == scheduling.electionName
     let program = isScheduler ? "scheduler" : "controller-manager"
     let runsOthers = !isScheduler && elected.contains { !$0.hasPrefix("scheduler") }
     let wait = formattedAge(since: waitingSince).map { " (waiting for \($0))" } ?? ""
-    return Explanation(
+    return StatusExplanation(
       "no \(program) is running\(runsOthers ? " the \(reconciler) reconciler" : "")\(wait)",
       suggestion: "start one with 'keelson up' or 'keelson \(program)'")
   }
 
   /// Explains a timestamp that is in the future; nil for any other timestamp.
-  func explainClockSkew(_ event: String, at time: WallTime?) -> Explanation? {
+  func explainClockSkew(_ event: String, at time: WallTime?) -> StatusExplanation? {
     guard let time, seconds(from: now, to: time) > Self.skewSecondsMax else { return nil }
     let ahead = AgeFormatter.text(seconds: seconds(from: now, to: time))
-    return Explanation(
+    return StatusExplanation(
       "a host's clock is wrong", "\(event) at \(time.rfc3339), which is \(ahead) in the future",
       suggestion:
         "synchronize the clocks of all hosts, and delete that pod if its timestamp is wrong")
   }
 
   /// Explains a node problem; nil if the node sends heartbeats and is ready.
-  func explainProblem(ofNode name: String) -> Explanation? {
+  func explainProblem(ofNode name: String) -> StatusExplanation? {
     guard let node = view[ObjectKey(.node, name: name)] else {
       if isPartial { return nil }
-      return Explanation("node/\(name) does not exist", suggestion: "start its node agent")
+      return StatusExplanation("node/\(name) does not exist", suggestion: "start its node agent")
     }
     if NodeLiveness.isKnownUnresponsive(node, in: view) {
-      return Explanation(
+      return StatusExplanation(
         "node/\(name) is not sending heartbeats",
         "its node agent is not running or cannot reach the store",
         suggestion: "start the node agent, or, if its host is permanently lost, run 'keelson hosts "
@@ -118,17 +120,17 @@ public struct ObjectStatusExplainer {
     guard node.node?.isReady == false else { return nil }
     let message = NodeLiveness.readyCondition(of: node)?.message ?? ""
     return message.isEmpty
-      ? Explanation("node/\(name) is not ready")
-      : Explanation("node/\(name) is not ready", formatAsClause(of: message))
+      ? StatusExplanation("node/\(name) is not ready")
+      : StatusExplanation("node/\(name) is not ready", formatAsClause(of: message))
   }
 
-  private func explainPressure(on node: StoredObject) -> Explanation? {
+  private func explainPressure(on node: StoredObject) -> StatusExplanation? {
     let conditions = CoreV1.Node(node).status.conditions
     let active = [
       ("DiskPressure", "disk space"), ("MemoryPressure", "memory"), ("PIDPressure", "process IDs"),
     ].filter { conditions.isTrue($0.0) }
     guard !active.isEmpty else { return nil }
-    return Explanation(
+    return StatusExplanation(
       "\(node.title) evicts pods and rejects new ones", "it has \(formatList(active.map(\.0)))",
       suggestion: "free up \(formatList(active.map(\.1))) on its host")
   }

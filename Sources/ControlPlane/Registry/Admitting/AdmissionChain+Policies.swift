@@ -34,7 +34,7 @@ extension AdmissionChain {
         decisions.evaluate(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
-    notes.add(decisions.notes)
+    notes.add(decisions.warningsAndAnnotations)
     if let denial = decisions.denial(of: request) { throw .denied(denial) }
   }
 

@@ -21,7 +21,7 @@ public struct Manifest: Sendable {
     /// The file name as the user gave it. `-` is the standard input.
     public let file: String
     public let positions: FieldPositions
-    let text: ManifestText
+    let text: ManifestSourceAnalyzer
 
     func elementSource(_ index: Int, of name: String) -> SourceText {
       SourceText(file: file, positions: positions.rootedAtElement(index, of: name), text: text)
@@ -52,7 +52,7 @@ public struct ManifestProblem: Error, Equatable, Sendable {
       file: source.file, position: source.positions.position(of: path), path: path, text: text)
   }
 
-  func withRootCause(of cause: ManifestText.RootCause?) -> ManifestProblem {
+  func withRootCause(of cause: ManifestSourceAnalyzer.RootCause?) -> ManifestProblem {
     guard let cause else { return self }
     let consequence = path.isEmpty ? text : "\(path): \(text)"
     return ManifestProblem(
@@ -70,7 +70,7 @@ extension ManifestProblem: CustomStringConvertible {
 
 extension Manifest.SourceText {
   /// Returns the root cause of an invalid value, if its source text shows one.
-  func cause(ofBadValueAt path: String, isName: Bool = false) -> ManifestText.RootCause? {
+  func cause(ofBadValueAt path: String, isName: Bool = false) -> ManifestSourceAnalyzer.RootCause? {
     guard !path.isEmpty, let value = positions.valueLocation(of: path) else { return nil }
     return text.cause(ofBadValueAt: value.start, lastLine: value.lastLine, isName: isName)
   }

@@ -38,10 +38,11 @@ public struct ManifestReader: Sendable {
     } catch {
       let problem = ManifestProblem(file: file, position: error.position, text: error.reason.text)
       problems.append(
-        problem.withRootCause(of: ManifestText(text).cause(ofSyntaxErrorAt: error.position)))
+        problem.withRootCause(
+          of: ManifestSourceAnalyzer(text).cause(ofSyntaxErrorAt: error.position)))
       return
     }
-    let lines = ManifestText(text)
+    let lines = ManifestSourceAnalyzer(text)
     for document in documents where !document.value.isNull {
       warnings += document.duplicateKeys.map { key in
         ManifestProblem(

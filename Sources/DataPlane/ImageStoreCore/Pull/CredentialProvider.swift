@@ -39,7 +39,7 @@ public struct CredentialProvider: Sendable {
     }
   }
 
-  private init(_ setting: Setting) throws(SettingError) {
+  private init(_ setting: Setting) throws(RegistrySettingError) {
     try setting.rejectKeysOtherThan(
       "name", "matchImages", "defaultCacheDuration", "apiVersion", "args", "env")
     name = try setting["name"].string()
@@ -54,7 +54,7 @@ public struct CredentialProvider: Sendable {
       Self.versions.map { "credentialprovider.kubelet.k8s.io/" + $0 })
     defaultCacheDuration = try setting["defaultCacheDuration"].parseDuration()
     arguments = try setting["args"].strings()
-    environment = try setting["env"].list().map { variable throws(SettingError) in
+    environment = try setting["env"].list().map { variable throws(RegistrySettingError) in
       try variable.rejectKeysOtherThan("name", "value")
       return try variable["name"].string() + "=" + (variable["value"].ifPresent?.string() ?? "")
     }
@@ -81,7 +81,7 @@ public struct CredentialProvider: Sendable {
     guard root.value.object != nil else {
       throw .malformed("the response", reason: "it is not a JSON object")
     }
-    do throws(SettingError) {
+    do throws(RegistrySettingError) {
       _ = try root["kind"].parseChoice(["CredentialProviderResponse"])
       _ = try root["apiVersion"].parseChoice([apiVersion])
       _ = try root["auth"].keys()

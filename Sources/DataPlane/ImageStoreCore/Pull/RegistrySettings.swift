@@ -129,7 +129,9 @@ public struct RegistrySettings: Sendable {
 
 extension RegistrySettings {
   /// `verbatim` is the same document, in which unquoted values keep their spelling.
-  private mutating func readSettings(_ root: Setting, verbatim: Setting) throws(SettingError) {
+  private mutating func readSettings(_ root: Setting, verbatim: Setting)
+    throws(RegistrySettingError)
+  {
     try root.rejectKeysOtherThan(
       "mirrors", "configs", "auths", "disable-default-registry-endpoint", "stall-timeout")
     isMirrorsOnly = try root["disable-default-registry-endpoint"].ifPresent?.bool() ?? false
@@ -157,13 +159,13 @@ extension RegistrySettings {
     }
   }
 
-  private static func readMirror(_ setting: Setting) throws(SettingError) -> Mirror {
+  private static func readMirror(_ setting: Setting) throws(RegistrySettingError) -> Mirror {
     try setting.rejectKeysOtherThan("endpoint", "rewrite")
     var mirror = Mirror()
     for endpoint in try setting["endpoint"].list() {
       let found = urls(of: endpoint.value.string ?? "")
       guard !found.isEmpty else {
-        throw SettingError(
+        throw RegistrySettingError(
           path: setting["endpoint"].path, "must contain URLs such as https://host:5000")
       }
       for url in found {
@@ -177,13 +179,15 @@ extension RegistrySettings {
       do throws(PatternError) {
         mirror.rewrites.append((try CapturingPattern(expression), template))
       } catch {
-        throw SettingError(path: setting["rewrite"].path, "has an invalid key: \(error)")
+        throw RegistrySettingError(path: setting["rewrite"].path, "has an invalid key: \(error)")
       }
     }
     return mirror
   }
 
-  private static func readCredential(_ auth: Setting) throws(SettingError) -> RegistryCredential? {
+  private static func readCredential(_ auth: Setting) throws(RegistrySettingError)
+    -> RegistryCredential?
+  {
     // Entries that are copied from Docker's configuration can have an email, which is unused.
     try auth.rejectKeysOtherThan(
       "username", "password", "auth", "identity_token", "identitytoken", "token", "email")
@@ -193,10 +197,10 @@ extension RegistrySettings {
       "username and password as strings, or auth, identity_token or token", RegistryCredential.init)
   }
 
-  private static func readTLS(_ setting: Setting) throws(SettingError) -> TLSOptions? {
+  private static func readTLS(_ setting: Setting) throws(RegistrySettingError) -> TLSOptions? {
     try setting.rejectKeysOtherThan("ca_file", "cert_file", "key_file", "insecure_skip_verify")
     guard setting.isPresent else { return nil }
-    func optionalFilePath(_ name: String) throws(SettingError) -> String? {
+    func optionalFilePath(_ name: String) throws(RegistrySettingError) -> String? {
       try setting[name].value == "" ? nil : setting[name].ifPresent?.string()
     }
     let tls = try TLSOptions(
@@ -204,7 +208,8 @@ extension RegistrySettings {
       keyFile: optionalFilePath("key_file"),
       skipsVerification: setting["insecure_skip_verify"].ifPresent?.bool() ?? false)
     guard (tls.certificateFile == nil) == (tls.keyFile == nil) else {
-      throw SettingError(path: setting.path, "must set both cert_file and key_file, or neither")
+      throw RegistrySettingError(
+        path: setting.path, "must set both cert_file and key_file, or neither")
     }
     return tls
   }

@@ -1,9 +1,9 @@
 import JSON
 
 /// A value in `registries.yaml` or in the configuration of credential providers.
-typealias Setting = JSONReader<SettingError>
+typealias Setting = JSONReader<RegistrySettingError>
 
-struct SettingError: JSONReaderError, CustomStringConvertible {
+struct RegistrySettingError: JSONReaderError, CustomStringConvertible {
   let description: String
 
   init(path: String, _ reason: String) {
@@ -16,6 +16,6 @@ extension Setting {
   func rejectKeysOtherThan(_ known: String...) throws(Failure) {
     guard let key = try keys().first(where: { !known.contains($0) }) else { return }
     let choices = known.joined(separator: ", ")
-    throw SettingError(path: self[key].path, "is not supported; supported keys: \(choices)")
+    throw RegistrySettingError(path: self[key].path, "is not supported; supported keys: \(choices)")
   }
 }

@@ -55,7 +55,7 @@ final class APIServerClient {
   }
 
   private func send<Value>(
-    _ call: APICall, by client: HTTPClient?,
+    _ call: APIServerRequest, by client: HTTPClient?,
     _ parse: @escaping (Int, Bytes) -> Result<Value, HostOperationError>,
     _ failure: @escaping (String) -> HostOperationError,
     _ completion: @escaping (Result<Value, HostOperationError>) -> Void
@@ -132,7 +132,8 @@ final class APIServerClient {
   }
 
   private func send(
-    _ call: APICall, by client: HTTPClient?, completion: @escaping (HTTPClient.Outcome) -> Void
+    _ call: APIServerRequest, by client: HTTPClient?,
+    completion: @escaping (HTTPClient.Outcome) -> Void
   ) {
     let fields: HeaderFields = [
       "accept": "application/json", "content-type": call.contentType, "user-agent": "kubelet",

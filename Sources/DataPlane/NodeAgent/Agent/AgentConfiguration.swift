@@ -34,7 +34,7 @@ public struct AgentConfiguration: Sendable {
   public var deletedVolumeRetention = Duration.seconds(86_400)
   public var resources = NodeResourceSettings()
   public var registration = NodeRegistrationSettings()
-  public var imageCollection = ImageGCPolicy()
+  public var imageGCPolicy = ImageGCPolicy()
   public var runtimeHandlers = RuntimeHandlers.wellKnown
   /// If nil, pods get no service account tokens and no Events are written.
   public var apiServers: APIServerConnectionSettings?

@@ -12,7 +12,7 @@ extension HostInfo {
     info.kernel = try readFirstLine("/proc/sys/kernel/osrelease")
     info.system = try readOperatingSystemName()
     info.architecture = hostArchitecture
-    info.boot = try HostIdentity.bootID()
+    info.boot = try HostBootIdentity.bootID()
     let machineFiles = ["/etc/machine-id", "/var/lib/dbus/machine-id"]
     info.machineID = readFirstIdentifier(in: machineFiles)
     // Like the kubelet, fall back to the machine ID if the firmware provides none.

@@ -13,7 +13,7 @@ extension NodeAgent {
       var isolation = try readIsolationSupport()
       var hostInfo = try HostInfo.read(directory: configuration.directory)
       do throws(HostOperationError) {
-        let runtime = try prerequisiteRunner.findOCIRuntime().get()
+        let runtime = try prerequisiteExecutor.findOCIRuntime().get()
         if cni == nil { try PodNetworkRequirements.checkHost() }
         if configuration.runtime == .containers { hostInfo.runtimeVersion = runtime.version }
       } catch {
@@ -39,12 +39,12 @@ extension NodeAgent {
       report.port = agentPort.map { Int($0.address.port) }
       report.enforcesPolicies =
         policies != nil && configuration.runtime == .containers
-        && !prerequisiteRunner.executor.network.bridgeFilter.isUnavailable
+        && !prerequisiteExecutor.executor.network.bridgeFilter.isUnavailable
       report.networkProblem = cni?.problem
       report.diskProblem = storage?.diskProblem
       report.ipv6Address = configuration.network.ipv6?.nodeAddress
       report.podRanges = configuration.network.families.map(\.podRange)
-      report.images = prerequisiteRunner.images.listImages().map(NodeReport.Image.init)
+      report.images = prerequisiteExecutor.images.listImages().map(NodeReport.Image.init)
       if configuration.runtime == .containers { try setStorageAndPluginStatus(in: &report) }
       host.enqueue(.nodeReport(report))
     } catch {
@@ -56,7 +56,7 @@ extension NodeAgent {
     let space = try Files.fileSystemSpace(configuration.directory)
     let deleted = DeletedVolumeStore(in: NodeDirectory(configuration.directory).volumesPath)
     report.reservableBytes = VolumeSpaceCheck(space, freeing: deleted.reservedBytes).bytesMax
-    switch prerequisiteRunner.nodePlugins() {
+    switch prerequisiteExecutor.nodePlugins() {
     case .success(let plugins): plugins.addDriversAndDevices(in: &report)
     case .failure(let failure):
       logger.warn("CSI drivers and device plugins cannot register", ["error": failure.message])

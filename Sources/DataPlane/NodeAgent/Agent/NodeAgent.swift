@@ -22,7 +22,7 @@ public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
   let logger: Logger
-  let prerequisiteRunner: PodPrerequisiteExecutor
+  let prerequisiteExecutor: PodPrerequisiteExecutor
   private let loop: EventLoop
   private let storeCaller: StoreEffectExecutor
   private let pressureMonitor: PressureMonitor
@@ -102,7 +102,8 @@ public final class NodeAgent {
       Files.setExt4TopDirectoryFlag(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
-      prerequisiteRunner = try PodPrerequisiteExecutor(configuration, loop: loop, logger: logger) {
+      prerequisiteExecutor = try PodPrerequisiteExecutor(configuration, loop: loop, logger: logger)
+      {
         uid, event in
         guard case .host(.addresses(let addresses)) = event, let policies else {
           return host.enqueue(.prerequisite(uid: uid, event))
@@ -114,14 +115,14 @@ public final class NodeAgent {
       archive = try DeletedPodArchive(
         of: NodeDirectory(configuration.directory), loop: loop, logger: logger)
       pressureMonitor = try PressureMonitor(
-        configuration, host: host, images: prerequisiteRunner.images, loop: loop, logger: logger)
+        configuration, host: host, images: prerequisiteExecutor.images, loop: loop, logger: logger)
     } catch {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.directory, error)
     }
-    prerequisiteRunner.onPluginsChange = { [weak self] in self?.reportNodeStatus() }
+    prerequisiteExecutor.onPluginsChange = { [weak self] in self?.reportNodeStatus() }
     registration.onChange = { [weak self] in self?.reportNodeStatus() }
-    prerequisiteRunner.apiServer.onResponse = metrics.countAPIRequest
+    prerequisiteExecutor.apiServer.onResponse = metrics.countAPIRequest
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
       // Lets clients that follow a log detect that the container has exited.
@@ -171,7 +172,7 @@ public final class NodeAgent {
     host.enqueue(.start(recoveredState))
     try watchManifests()
     reportTimer = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
-      self?.prerequisiteRunner.images.collectGarbage()
+      self?.prerequisiteExecutor.images.collectGarbage()
       self?.runtime?.restoreDiskReserve()
       self?.reportNodeStatus()
     }
@@ -183,9 +184,9 @@ public final class NodeAgent {
     storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in
       self?.reportNodeStatus()
     }
-    dnsWarningTimer = loop.scheduleRepeating(every: .seconds(5)) { [prerequisiteRunner] in
-      for warning in prerequisiteRunner.executor.network.drainDNSWarnings() {
-        prerequisiteRunner.apiServer.record(warning)
+    dnsWarningTimer = loop.scheduleRepeating(every: .seconds(5)) { [prerequisiteExecutor] in
+      for warning in prerequisiteExecutor.executor.network.drainDNSWarnings() {
+        prerequisiteExecutor.apiServer.record(warning)
       }
     }
   }
@@ -220,8 +221,8 @@ public final class NodeAgent {
     else { return }
     do throws(Errno) {
       cni = try CNIMonitor(
-        prerequisiteRunner.executor.network, loop: loop, logger: logger,
-        record: prerequisiteRunner.apiServer.record)
+        prerequisiteExecutor.executor.network, loop: loop, logger: logger,
+        record: prerequisiteExecutor.apiServer.record)
     } catch {
       throw .system("cannot start the threads for CNI plugins", error)
     }
@@ -248,7 +249,7 @@ public final class NodeAgent {
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try KubeletAPIServer(
         portConfiguration, agent: configuration, logLocator: logLocator, endpoints: endpoints,
-        apiServer: prerequisiteRunner.apiServer, loop: loop, logger: logger.named("kubelet-api"))
+        apiServer: prerequisiteExecutor.apiServer, loop: loop, logger: logger.named("kubelet-api"))
       agentPort = port
       logger.info("serving container logs and streams", ["address": port.address])
     } catch {
@@ -270,9 +271,9 @@ public final class NodeAgent {
     case .runtime(let command):
       metrics.recordRuntimeCommand(command)
       runtime?.perform(command)
-    case .prerequisite(let uid, let command): prerequisiteRunner.perform(command, for: uid)
+    case .prerequisite(let uid, let command): prerequisiteExecutor.perform(command, for: uid)
     case .volume(let name, let operation):
-      prerequisiteRunner.perform(operation, forVolume: name) { [weak self, host] outcome in
+      prerequisiteExecutor.perform(operation, forVolume: name) { [weak self, host] outcome in
         // The scheduler must see the remaining space before it places the next volume.
         switch operation {
         case .create, .recover, .delete, .softDelete: self?.reportNodeStatus()
@@ -282,7 +283,7 @@ public final class NodeAgent {
       }
     case .recordEvent(let event):
       archive.record(event)
-      prerequisiteRunner.apiServer.record(event)
+      prerequisiteExecutor.apiServer.record(event)
     case .saveLease(let lease): save(lease: lease)
     case .sessionChanged(let hasSession):
       saveSessionState(hasSession: hasSession)
@@ -300,7 +301,7 @@ public final class NodeAgent {
   private func finishShutdown() {
     host.close()
     storeCaller.close()
-    prerequisiteRunner.close()
+    prerequisiteExecutor.close()
     pressureMonitor.close()
     policies?.close()
     registration.close()

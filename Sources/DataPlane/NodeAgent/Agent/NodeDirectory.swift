@@ -47,7 +47,7 @@ public struct NodeDirectory: Sendable {
       guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
       return Self.defaultRuntime
     }
-    let contents = try HostFiles.read(runtimePath).text
+    let contents = try HostFileOperations.read(runtimePath).text
     guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {
       throw HostOperationError(
         "cannot determine how this node runs pods: the file \(runtimePath) is invalid; "
@@ -78,12 +78,14 @@ public struct NodeDirectory: Sendable {
 
   func listLocalVolumes() throws(HostOperationError) -> [LocalVolume] {
     guard Files.exists(volumesPath) else { return [] }
-    let names = try HostFiles.list(volumesPath).filter { $0 != DeletedVolumeStore.directoryName }
+    let names = try HostFileOperations.list(volumesPath).filter {
+      $0 != DeletedVolumeStore.directoryName
+    }
     return names.map { LocalVolume($0, of: self) }
   }
 
   public func listPodDirectories() throws(HostOperationError) -> [PodDirectory] {
     guard Files.exists(podsPath) else { return [] }
-    return try HostFiles.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
+    return try HostFileOperations.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
   }
 }

@@ -55,7 +55,7 @@ final class PodPrerequisiteExecutor {
       directory: configuration.imageDirectory, registriesFile: configuration.registriesFile,
       cluster: configuration.apiServers?.settings.tls?.settings,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
-    images.collectionPolicy = configuration.imageCollection
+    images.gcPolicy = configuration.imageGCPolicy
     apiServer = APIServerClient(configuration, loop: loop, logger: logger)
     if let providers = configuration.credentialProviders {
       images.credentials = { providers.credentials(for: $0, logger: logger.named("images")) }

@@ -10,7 +10,7 @@ final class SupervisorProcesses {
   private let loop: EventLoop
   private let logger: Logger
   private let children = ChildReaper()
-  private var template: SupervisorForkServerClient?
+  private var forkServer: SupervisorForkServerClient?
   /// The pods whose supervisor is a child of this agent.
   private var podsWithChild: Set<PodDirectory> = []
   /// The supervisors that a previous agent started.
@@ -57,16 +57,16 @@ final class SupervisorProcesses {
   private func ensureForkServer(in podsDirectory: String) throws(Errno)
     -> SupervisorForkServerClient
   {
-    if let template { return template }
+    if let forkServer { return forkServer }
     let started = try SupervisorForkServerClient(
       executable: executable, podsDirectory: podsDirectory)
-    template = started
-    children.watch(started.process.pid) { [self] _ in template = nil }
+    forkServer = started
+    children.watch(started.process.pid) { [self] _ in forkServer = nil }
     return started
   }
 
   private func stopForkServer() {
-    guard let process = template.take()?.process else { return }
+    guard let process = forkServer.take()?.process else { return }
     children.unwatch(process.pid)
     do throws(Errno) {
       try process.signal(.kill)

@@ -122,7 +122,7 @@ public struct NodeBridge {
   }
 
   private func bringUpLink(_ name: String, addresses: [IPAddress]) throws(Errno) {
-    try IPStack.setIPv6(addresses.first(of: .v6) != nil, onLink: name)
+    try IPSysctls.setIPv6(addresses.first(of: .v6) != nil, onLink: name)
     let index = try findLink(name).index
     for (address, range) in zip(addresses, layout.ranges) {
       let request = NetworkLink.addAddressRequest(

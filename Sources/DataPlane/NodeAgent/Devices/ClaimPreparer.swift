@@ -22,7 +22,8 @@ final class ClaimPreparer: Sendable {
 
   static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(claimsFilePath(of: pod)) }
 
-  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostOperationError)
+  func prepareClaims(_ uses: [ContainerResourceClaim], for pod: PodDirectory)
+    throws(HostOperationError)
     -> [String]
   {
     guard !uses.isEmpty else { return [] }

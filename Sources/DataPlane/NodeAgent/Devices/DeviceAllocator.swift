@@ -52,7 +52,7 @@ final class DeviceAllocator: Sendable {
   private func ensureAllocation(
     of resource: String, _ request: DeviceRequest, for pod: PodDirectory
   ) throws(HostOperationError) -> DeviceAllocation {
-    let boot = try mapErrnoToHostFailure(to: "read the boot ID", HostIdentity.bootID)
+    let boot = try mapErrnoToHostFailure(to: "read the boot ID", HostBootIdentity.bootID)
     let podAllocations = try Self.readAllocations(of: pod)
     let existing = podAllocations.first {
       $0.container == request.container && $0.resource == resource
@@ -73,7 +73,7 @@ final class DeviceAllocator: Sendable {
       of: ids, for: choice, by: plugin,
       response: try client.send(plugin.allocateCall(ids), to: plugin.socket), boot: boot)
     let bytes = DeviceAllocation.encode(podAllocations.filter { $0 != existing } + [allocation])
-    try HostFiles.replace(Self.allocationsFilePath(of: pod), with: bytes)
+    try HostFileOperations.replace(Self.allocationsFilePath(of: pod), with: bytes)
     return allocation
   }
 

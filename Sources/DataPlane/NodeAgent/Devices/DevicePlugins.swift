@@ -36,7 +36,7 @@ final class DevicePlugins: Sendable {
     try writing.withLock { _ throws(HostOperationError) in
       guard !resources.contains(resource) else { return }
       let text = resources.union([resource]).sorted().map { $0 + "\n" }.joined()
-      try HostFiles.replace(file, with: Bytes(text))
+      try HostFileOperations.replace(file, with: Bytes(text))
       known.withLock { _ = $0.insert(resource) }
     }
     client.loop.submit { [watches] in watches.value.watch(plugin, for: resource) }

@@ -30,7 +30,7 @@ struct CNIPlugins {
     }
     let path = directory + "/" + name
     return try CNIChain(
-      parsing: HostFiles.read(path), path: path, ports: pod?.ports ?? [],
+      parsing: HostFileOperations.read(path), path: path, ports: pod?.ports ?? [],
       bandwidth: pod?.bandwidth ?? PodBandwidth(), settings: settings)
   }
 

@@ -101,7 +101,7 @@ public struct KeelsonCNIPlugin {
     -> Value
   {
     try withErrorCode(with: .operationFailed) { () throws(HostOperationError) in
-      try HostFiles.makeDirectories(recordDirectory)
+      try HostFileOperations.makeDirectories(recordDirectory)
       return try withDirectoryLock(directory, body)
     }
   }
@@ -163,7 +163,7 @@ public struct KeelsonCNIPlugin {
         let exists = try Self.findInterface(record.link.name) != nil
         guard isSelected(record.attachment) || !exists else { continue }
         if request.mode == .routed { try router.disconnect(record.link) }
-        try HostFiles.removeTree(recordPath(record.link))
+        try HostFileOperations.removeTree(recordPath(record.link))
       } catch {
         failure = failure ?? error
       }
@@ -231,7 +231,7 @@ public struct KeelsonCNIPlugin {
   private func recordPath(_ link: PodLink) -> String { recordDirectory + "/" + link.name }
 
   private func readRecords() throws(HostOperationError) -> [CNIAttachmentRecord] {
-    try HostFiles.list(recordDirectory).sorted().map { name throws(HostOperationError) in
+    try HostFileOperations.list(recordDirectory).sorted().map { name throws(HostOperationError) in
       try SmallStateFile.read(
         at: recordDirectory + "/" + name, as: CNIAttachmentRecord.init(decoding:))
     }.compactMap { $0 }

@@ -139,7 +139,7 @@ final class NodeRouter: Sendable {
   /// Removes the node's tables and routes. IP forwarding stays on, as other software may need it.
   func removeTablesAndRoutes() throws(HostOperationError) {
     guard Files.exists(directory) else { return }
-    for name in try HostFiles.list(directory) where !name.hasPrefix(Self.lastAddressName) {
+    for name in try HostFileOperations.list(directory) where !name.hasPrefix(Self.lastAddressName) {
       let path = directory + "/" + name
       if let routing = try SmallStateFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
@@ -147,7 +147,7 @@ final class NodeRouter: Sendable {
           try NetlinkSocket.performChange(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
-      try HostFiles.removeTree(path)
+      try HostFileOperations.removeTree(path)
     }
   }
 
@@ -168,12 +168,12 @@ final class NodeRouter: Sendable {
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try HostFiles.makeDirectories(directory)
+      try HostFileOperations.makeDirectories(directory)
       try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
       try mapErrnoToHostFailure(to: "set up routing for \(routing.range) on this host") {
         () throws(Errno) in
         try NetlinkSocket.performChange(routing.unreachable.addition, ignoring: .exists)
-        try IPStack.enableForwarding(routing.range.family)
+        try IPSysctls.enableForwarding(routing.range.family)
       }
       try table.loadScript(
         isForPlugins ? routing.pluginEncryptionScript(settings) : routing.nftScript(settings))

@@ -56,7 +56,8 @@ extension PodNetwork {
 
   private func attachedSandboxIDs() throws(HostOperationError) -> [String] {
     let root = lockDirectory
-    let nodes = root == nodePath ? [nodePath] : try HostFiles.list(root).map { root + "/" + $0 }
+    let nodes =
+      root == nodePath ? [nodePath] : try HostFileOperations.list(root).map { root + "/" + $0 }
     var ids: [String] = []
     for node in nodes {
       for sandbox in try NodeDirectory(node).listPodDirectories().map(PodSandbox.init) {

@@ -94,8 +94,8 @@ public final class PodNetwork: Sendable {
     if let attachment = try podSandbox.readNetworkAttachment() {
       try undoAttachment(attachment, in: podSandbox)
     }
-    try HostFiles.removeTree(podSandbox.previousResultPath)
-    try HostFiles.removeTree(podSandbox.attachmentPath)
+    try HostFileOperations.removeTree(podSandbox.previousResultPath)
+    try HostFileOperations.removeTree(podSandbox.attachmentPath)
   }
 
   /// Restores tables and routes that other software has removed. Other calls may run concurrently.

@@ -38,7 +38,7 @@ public struct PodResolvConfLinks: Sendable {
 
   func removeLinks(addresses: [String]) throws(HostOperationError) {
     for link in linkPaths(addresses).flatMap({ [$0, $0 + ".pod"] }) {
-      try HostFiles.removeTree(link)
+      try HostFileOperations.removeTree(link)
     }
   }
 

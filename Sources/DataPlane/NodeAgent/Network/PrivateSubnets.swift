@@ -93,7 +93,7 @@ struct PrivateSubnets {
       }
       try addToBridge("port\(id)", in: subnetNamespace)
       try Namespaces.withNamespace(network: network) { () throws(Errno) in
-        try IPStack.setIPv6(address.family == .v6, onLink: name)
+        try IPSysctls.setIPv6(address.family == .v6, onLink: name)
       }
       let index = try kernel.existingLink(named: name).index
       try kernel.sendRequests([

@@ -35,7 +35,7 @@ public final class TestPodNetwork {
   public func removeAllPods() throws(HostOperationError) {
     while let link = links.popLast() { try router.disconnect(link) }
     try router.removeTablesAndRoutes()
-    try HostFiles.unmountAndRemoveTree(directory)
+    try HostFileOperations.unmountAndRemoveTree(directory)
   }
 }
 

@@ -21,7 +21,7 @@ struct VethPair {
     self.namespace = namespace
     podInterface = link.podInterface
     hostIndex = try kernel.existingLink(named: link.name).index
-    try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
+    try IPSysctls.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
       try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
@@ -77,7 +77,7 @@ struct VethPair {
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
     if addresses.first(of: .v6) != nil {
       try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
-        try IPStack.setIPv6(true, onLink: podInterface)
+        try IPSysctls.setIPv6(true, onLink: podInterface)
       }
     }
     var kernel = try NetlinkSocket.openRouteSocket(in: namespace)

@@ -85,7 +85,7 @@ struct ContainerBundle: Sendable {
 
   func readProcessSettings() throws(HostOperationError) -> ContainerProcessSettings {
     let file = path + "/process"
-    let bytes = try HostFiles.read(file)
+    let bytes = try HostFileOperations.read(file)
     do { return try ContainerProcessSettings(decoding: bytes) } catch {
       throw HostOperationError(PodDirectoryError.contents(path: file, error).message)
     }

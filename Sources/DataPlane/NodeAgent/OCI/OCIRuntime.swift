@@ -102,7 +102,7 @@ public struct OCIRuntime: Sendable {
     while !Files.exists(directory), directory != Files.directory(of: directory) {
       directory = Files.directory(of: directory)
     }
-    let space = try HostFiles.fileSystemSpace(directory)
+    let space = try HostFileOperations.fileSystemSpace(directory)
     guard space.fileSystem != overlayFileSystem else {
       throw HostOperationError(
         "\(nodeDirectory) is on overlayfs, which cannot store container root file systems: "

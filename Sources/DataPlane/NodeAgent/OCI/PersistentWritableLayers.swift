@@ -26,7 +26,7 @@ struct PersistentWritableLayers: Sendable {
     throws(HostOperationError) -> String?
   {
     guard let name = options.layerName else { return nil }
-    try HostFiles.makeDirectories(path, mode: 0o700)
+    try HostFileOperations.makeDirectories(path, mode: 0o700)
     guard let spec = try? pod.readSpec().map({ try JSONValue(parsing: $0.value) }) else {
       throw HostOperationError("cannot read the desired state in \(pod.path)")
     }

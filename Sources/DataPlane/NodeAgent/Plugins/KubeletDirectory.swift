@@ -37,7 +37,7 @@ struct KubeletDirectory: Sendable {
   /// container reach the host. Call it first, because it would hide existing mounts there.
   func makeSharedMount() throws(HostOperationError) {
     // The agent and several pod supervisors may do this at the same time.
-    let lock = try HostFiles.lockDirectory(path)
+    let lock = try HostFileOperations.lockDirectory(path)
     defer { extendLifetime(lock) }
     let propagation = BindMount.Propagation.bidirectional
     guard (try? propagation.checkSupported(at: path)) == nil else { return }

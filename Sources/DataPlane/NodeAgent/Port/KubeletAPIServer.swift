@@ -41,7 +41,7 @@ final class KubeletAPIServer {
   private var volumes: VolumeDownloadHandler?
   private var uploads: VolumeUploadHandler?
   /// Created lazily for the first network probe.
-  private var inspectorPool: WorkerPool?
+  private var networkDiagnosticPool: WorkerPool?
   private var sessions: [HTTPStreamID: StreamSessionRunner] = [:]
   private(set) var address: SocketAddress
 
@@ -181,11 +181,11 @@ final class KubeletAPIServer {
       inspector = NetworkDiagnosticRunner(
         pod: pod, namespace: try pod?.readDesiredState()?.sandbox?.network,
         enforcesPolicies: enforcesPolicies)
-      pool = try inspectorPool ?? WorkerPool(threads: 2)
+      pool = try networkDiagnosticPool ?? WorkerPool(threads: 2)
     } catch {
       throw AgentHTTPError(.internalServerError, "\(error)")
     }
-    inspectorPool = pool
+    networkDiagnosticPool = pool
     loop.runInBackground(to: pool) {
       inspector.run(probe.kind)
     } completion: { [server] result in

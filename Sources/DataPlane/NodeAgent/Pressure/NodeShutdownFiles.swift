@@ -16,17 +16,17 @@ public struct NodeShutdownFiles: Sendable {
   }
 
   public func writeRequest(_ shutdown: NodeShutdownRequest) throws(HostOperationError) {
-    try HostFiles.replace(requestPath, with: shutdown.encoded)
+    try HostFileOperations.replace(requestPath, with: shutdown.encoded)
   }
 
   public func cancelRequest() throws(HostOperationError) {
-    for path in [requestPath, progressPath] { try HostFiles.removeTree(path) }
+    for path in [requestPath, progressPath] { try HostFileOperations.removeTree(path) }
   }
 
   /// Returns the active shutdown request, ignoring one from before the last reboot.
   public func activeRequest() throws(HostOperationError) -> NodeShutdownRequest? {
     guard let bytes = try readIfExists(requestPath) else { return nil }
-    let boot = try mapErrnoToHostFailure(to: "read the boot ID", HostIdentity.bootID)
+    let boot = try mapErrnoToHostFailure(to: "read the boot ID", HostBootIdentity.bootID)
     do throws(PodFileError) {
       let shutdown = try NodeShutdownRequest(decoding: bytes)
       return shutdown.boot == boot ? shutdown : nil
@@ -38,7 +38,8 @@ public struct NodeShutdownFiles: Sendable {
   func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest)
     throws(HostOperationError)
   {
-    try HostFiles.replace(progressPath, with: Bytes("\(shutdown.id) \(progress.rawValue)\n"))
+    try HostFileOperations.replace(
+      progressPath, with: Bytes("\(shutdown.id) \(progress.rawValue)\n"))
   }
 
   /// Returns nil until an agent has started to process this request.
@@ -51,6 +52,6 @@ public struct NodeShutdownFiles: Sendable {
   }
 
   private func readIfExists(_ path: String) throws(HostOperationError) -> Bytes? {
-    Files.exists(path) ? try HostFiles.read(path) : nil
+    Files.exists(path) ? try HostFileOperations.read(path) : nil
   }
 }

@@ -23,7 +23,7 @@ final class ProbeAndHookRunner {
     self.podsDirectory = podsDirectory
     self.loop = loop
     self.completion = { completion($0, $0.ignoringFailureWhileFrozen($1)) }
-    boot = try HostIdentity.bootID()
+    boot = try HostBootIdentity.bootID()
     cgroups = try ParentCgroup.discover()
     network = NetworkProber(loop: loop, completeCall: self.completion)
     runner = ProbeRunnerClient(podsDirectory: podsDirectory)

@@ -30,7 +30,7 @@ public final class ProbeRunner: EventSource {
     self.loop = loop
     listener = Socket(owning: Self.listenerDescriptor)
     cgroups = try ParentCgroup.discover()
-    boot = try HostIdentity.bootID()
+    boot = try HostBootIdentity.bootID()
     // A program that is executed through a file descriptor is otherwise named after its number.
     try Files.open("/proc/self/comm", .write).write("keelson")
   }

@@ -38,7 +38,7 @@ struct PodSandbox: Sendable {
 
   /// Returns the existing sandbox, or creates one with a new ID.
   func ensureSandbox(_ spec: SandboxSpec) throws(HostOperationError) -> Sandbox {
-    try HostFiles.makeDirectories(path)
+    try HostFileOperations.makeDirectories(path)
     var sandbox = makeSandboxLayout(
       spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
     return try mapErrnoToHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
@@ -78,7 +78,7 @@ struct PodSandbox: Sendable {
 
   func remove() throws(HostOperationError) {
     try releaseNamespaces()
-    try HostFiles.unmountAndRemoveTree(path)
+    try HostFileOperations.unmountAndRemoveTree(path)
   }
 
   /// Returns the network namespace of the sandbox `id`, or nil if that sandbox no longer exists.

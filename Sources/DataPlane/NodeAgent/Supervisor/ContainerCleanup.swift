@@ -9,7 +9,7 @@ public enum ContainerCleanup {
   public static func removeAllContainers(_ pod: PodDirectory) throws(HostOperationError) {
     let (boot, directories) = try mapErrnoToHostFailure(to: "inspect \(pod.path)") {
       () throws(Errno) in
-      (try HostIdentity.bootID(), try ContainerAttemptDirectory.listDirectories(in: pod))
+      (try HostBootIdentity.bootID(), try ContainerAttemptDirectory.listDirectories(in: pod))
     }
     let processes = recordedProcesses(of: pod)
     for name in Set(directories.map(\.container)).union(processes.keys).sorted() {

@@ -56,7 +56,7 @@ public final class PodSupervisor {
   {
     do throws(Errno) {
       lock = try Files.open(directory.lockPath, [.write, .create], mode: 0o600)
-      let boot = try HostIdentity.bootID()
+      let boot = try HostBootIdentity.bootID()
       context = SupervisorContext(
         directory: directory, loop: loop, logger: logger, boot: boot, runc: runc)
     } catch {

@@ -21,7 +21,7 @@ struct LocalFileSystem {
 
   func mount(at target: String) throws(HostOperationError) {
     if Mounts.isMountPoint(target) { return }
-    try HostFiles.makeDirectories(target, mode: 0o711)
+    try HostFileOperations.makeDirectories(target, mode: 0o711)
     var arguments = ["--source", source, "--target", target]
     let options =
       (isDevice ? [] : ["bind"]) + settings.options + (settings.isReadOnly ? ["ro"] : [])

@@ -88,7 +88,7 @@ struct LocalVolume {
 
   /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
   func unlimitedSizeReason() throws(HostOperationError) -> String? {
-    isPlainDirectory ? try HostFiles.read(reasonFile).text : nil
+    isPlainDirectory ? try HostFileOperations.read(reasonFile).text : nil
   }
 
   /// Releases the mount and the loop device, as a reboot would.
@@ -204,9 +204,9 @@ struct LocalVolume {
     }
     guard isRecovered else {
       throw HostOperationError(
-        "\(VolumeRecovery.lostMessage) \(source) of the PVC \(claim.prefix { $0 != "@" }), or it "
+        "\(VolumeRecoveryConstants.lostMessage) \(source) of the PVC \(claim.prefix { $0 != "@" }), or it "
           + "belongs to an earlier namespace of that name; to get an empty volume, "
-          + "remove the PVC's annotation \(VolumeRecovery.annotation)")
+          + "remove the PVC's annotation \(VolumeRecoveryConstants.annotation)")
     }
   }
 
@@ -268,12 +268,14 @@ struct LocalVolume {
     let bytes = try mapErrnoToHostFailure(to: "inspect \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
-    if Files.exists(sizeFile), try HostFiles.read(sizeFile).text == "\(bytes)" { return true }
+    if Files.exists(sizeFile), try HostFileOperations.read(sizeFile).text == "\(bytes)" {
+      return true
+    }
     if try !image.growMounted() {
       // Check for users only if the volume was already mounted. Pods' links to it survive a reboot,
       // but no pod runs before the volume has been mounted again.
       if wasMounted, try isInUse() { return false }
-      let space = try HostFiles.fileSystemSpace(data)
+      let space = try HostFileOperations.fileSystemSpace(data)
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
       let growth = Result { () throws(HostOperationError) in
@@ -299,10 +301,10 @@ struct LocalVolume {
 
   /// Locks the volume, because volume operations and pod setup run on different threads.
   private func lock() throws(HostOperationError) -> FileDescriptor {
-    try HostFiles.lockDirectory(directory)
+    try HostFileOperations.lockDirectory(directory)
   }
 
   private func write(_ text: String, to file: String) throws(HostOperationError) {
-    try HostFiles.replace(file, with: Bytes(text))
+    try HostFileOperations.replace(file, with: Bytes(text))
   }
 }

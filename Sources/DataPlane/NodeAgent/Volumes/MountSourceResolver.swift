@@ -14,7 +14,7 @@ struct MountSourceResolver {
   let kubelet: KubeletDirectory
 
   func prepareBindMounts(_ mounts: [VolumeMount]) throws(HostOperationError) -> [BindMount] {
-    try HostFiles.unmountAndRemoveTree(bindDirectory)
+    try HostFileOperations.unmountAndRemoveTree(bindDirectory)
     let binds = try mounts.enumerated().map { index, mount throws(HostOperationError) in
       var source = try resolveSourcePath(of: mount, bindPath: "\(bindDirectory)/\(index)")
       if let users, try hostPath(of: mount) != nil {

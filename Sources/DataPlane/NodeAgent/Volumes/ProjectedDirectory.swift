@@ -12,7 +12,7 @@ import NodeAgentCore
 /// Containers mount it read-only, so its paths can be trusted.
 struct ProjectedDirectory {
   let path: String
-  let owners: VolumeOwnership
+  let ownership: VolumeOwnership
 
   private static let current = "..data"
 
@@ -48,8 +48,8 @@ struct ProjectedDirectory {
       let entryPath = "\(directory)/\(name.string)"
       guard Files.exists(entryPath) else { return false }
       let status = try Files.status(entryPath)
-      guard status.kind == .file, status.mode == file.mode, status.group == owners.group,
-        status.owner == owners.root + file.owner, try Files.read(entryPath) == file.bytes
+      guard status.kind == .file, status.mode == file.mode, status.group == ownership.group,
+        status.owner == ownership.root + file.owner, try Files.read(entryPath) == file.bytes
       else { return false }
     }
     var count = 0
@@ -61,16 +61,16 @@ struct ProjectedDirectory {
     throws(Errno)
   {
     try Files.removeTree(directory)
-    try owners.makeDirectory(directory, mode: 0o755)
+    try ownership.makeDirectory(directory, mode: 0o755)
     for (name, file) in files {
       var parent = directory
       for part in VolumePath.components(name.string).dropLast() {
         parent += "/" + part
-        try owners.makeDirectory(parent, mode: 0o755)
+        try ownership.makeDirectory(parent, mode: 0o755)
       }
       let entryPath = "\(directory)/\(name.string)"
       try Files.open(entryPath, [.write, .create, .exclusive]).write(file.bytes)
-      try Files.setOwner(entryPath, user: owners.root + file.owner, group: owners.group)
+      try Files.setOwner(entryPath, user: ownership.root + file.owner, group: ownership.group)
       try Files.setMode(entryPath, file.mode)
     }
   }

@@ -52,7 +52,7 @@ struct VolumeChangeSignaller {
     }
     return try mapErrnoToHostFailure(to: "signal container \(container)") { () throws(Errno) in
       guard let process, try process.hasCalledExec() else { return false }
-      try process.signal(signal, boot: try HostIdentity.bootID())
+      try process.signal(signal, boot: try HostBootIdentity.bootID())
       return true
     }
   }

@@ -48,14 +48,14 @@ struct VolumeDirectories: Sendable {
     case .image(let layers):
       if Mounts.isMountPoint(volumePath) { return }
       let overlay = "\(path)/.mounts/\(name)"
-      try HostFiles.unmountAndRemoveTree(overlay)
+      try HostFileOperations.unmountAndRemoveTree(overlay)
       try ContainerRootFileSystem(path: volumePath, bundle: overlay).mount(
         layers: layers, users: owners.users)
     case .external: break
     case .files(let files):
       try ensureMemoryVolume(at: volumePath, bytesMax: nil, owners)
       try mapErrnoToHostFailure(to: "write the files of \(volumePath)") { () throws(Errno) in
-        try ProjectedDirectory(path: volumePath, owners: owners).ensureFiles(files)
+        try ProjectedDirectory(path: volumePath, ownership: owners).ensureFiles(files)
       }
     }
   }
@@ -86,7 +86,7 @@ struct VolumeDirectories: Sendable {
   /// because such a pod gets an ID-mapped mount.
   func linkVolumes(_ names: [String], to host: HostPath, group: UInt32?) throws(HostOperationError)
   {
-    try HostFiles.makeDirectories(path, mode: 0o700)
+    try HostFileOperations.makeDirectories(path, mode: 0o700)
     for name in names {
       try HostPathVolume(host).ensureVolume(linkedAt: "\(path)/\(name)", group: group)
     }
@@ -155,7 +155,7 @@ struct VolumeDirectories: Sendable {
         }
         guard sources.contains(hostPath) else { continue }
         try pod.readObservedState()?[spec.name]?.running?.process.signal(
-          .kill, boot: HostIdentity.bootID())
+          .kill, boot: HostBootIdentity.bootID())
         try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
       }
     } catch {
@@ -210,6 +210,6 @@ struct VolumeDirectories: Sendable {
   func removeAll() throws(HostOperationError) {
     // Unmount first, because a directory walk fails at the mount of a FUSE server that has exited.
     try unmountAll()
-    try HostFiles.unmountAndRemoveTree(path)
+    try HostFileOperations.unmountAndRemoveTree(path)
   }
 }

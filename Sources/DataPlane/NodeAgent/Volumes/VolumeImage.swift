@@ -58,7 +58,7 @@ struct VolumeImage {
   /// corrupt it, and makes the kernel free the device on the last unmount.
   func mount() throws(HostOperationError) {
     if isMounted { return }
-    try HostFiles.makeDirectories(mountPoint)
+    try HostFileOperations.makeDirectories(mountPoint)
     // A loop device means that the file system is still mounted in some namespace.
     if try loopDevice() == nil { try checkAndRepairFileSystem() }
     // Mount with `nodiscard`, because `discard` would release the reserved space.
@@ -137,7 +137,7 @@ struct VolumeImage {
   /// Throws unless 5% of the disk stays free after the copy. A copy that filled the disk would
   /// cause evictions and fail writes to other volumes, on every retry.
   private func checkSpaceForCopy(of used: UInt64) throws(HostOperationError) {
-    let disk = try HostFiles.fileSystemSpace(file)
+    let disk = try HostFileOperations.fileSystemSpace(file)
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
     throw HostOperationError(
@@ -146,7 +146,7 @@ struct VolumeImage {
   }
 
   func remove() throws(HostOperationError) {
-    try HostFiles.removeTree(file)
+    try HostFileOperations.removeTree(file)
   }
 
   func loopDevice() throws(HostOperationError) -> String? {

@@ -30,7 +30,7 @@ public struct EventRecorder: Core {
   }
 
   public enum Effect: Hashable {
-    case send(APICall)
+    case send(APIServerRequest)
     case wake(Instant)
   }
 

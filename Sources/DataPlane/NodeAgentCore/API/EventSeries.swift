@@ -36,13 +36,13 @@ struct EventSeries {
     return String(prefix) + "..."
   }
 
-  func makeWriteCall(from node: String) -> APICall {
+  func makeWriteCall(from node: String) -> APIServerRequest {
     let pod = podEvent.pod
     let count = JSONValue.integer(count)
     if isStored {
       return .mergePatch(
         ["count": count, "lastTimestamp": .string(last.rfc3339)],
-        into: APICall.namespacedPath(in: pod.namespace, "events", name))
+        into: APIServerRequest.namespacedPath(in: pod.namespace, "events", name))
     }
     let involved: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "namespace": .string(pod.namespace),
@@ -56,6 +56,6 @@ struct EventSeries {
       "source": ["component": "kubelet", "host": .string(node)],
       "reportingComponent": "kubelet", "reportingInstance": .string(node),
     ]
-    return .create(event, at: APICall.namespacedPath(in: pod.namespace, "events"))
+    return .create(event, at: APIServerRequest.namespacedPath(in: pod.namespace, "events"))
   }
 }

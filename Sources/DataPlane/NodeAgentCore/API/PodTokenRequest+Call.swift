@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 extension PodTokenRequest {
-  public var call: APICall {
+  public var call: APIServerRequest {
     let owner: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
     ]
@@ -12,7 +12,7 @@ extension PodTokenRequest {
     ]
     return .create(
       ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec],
-      at: APICall.namespacedPath(in: pod.namespace, "serviceaccounts", account, "token"))
+      at: APIServerRequest.namespacedPath(in: pod.namespace, "serviceaccounts", account, "token"))
   }
 
   public func parseResponse(status: Int, body: Bytes) -> Result<IssuedToken, HostOperationError> {

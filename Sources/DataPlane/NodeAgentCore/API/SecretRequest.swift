@@ -10,9 +10,9 @@ public struct SecretRequest: Sendable {
     self.key = key
   }
 
-  public var call: APICall {
-    APICall(
-      method: "GET", path: APICall.namespacedPath(in: key.namespace, "secrets", key.name),
+  public var call: APIServerRequest {
+    APIServerRequest(
+      method: "GET", path: APIServerRequest.namespacedPath(in: key.namespace, "secrets", key.name),
       contentType: "application/json", body: Bytes())
   }
 

@@ -131,7 +131,7 @@ extension AgentCore {
       requeuePod(uid, at: due)
     }
     updateConfigSourceWatches(of: uid, &context)
-    if pods[uid]?.awaitsSources == true { return }
+    if pods[uid]?.awaitsConfigSources == true { return }
     let rejection = runAdmission(uid, &context)
     if pods[uid]?.isStarting == false { startQueue.remove(uid) }
     let node = AgentPod.NodeContext(
@@ -185,7 +185,7 @@ extension AgentCore {
     nextProbeTimes[uid] = nil
     // Keep no copy of the pod here, or the mutation below would trigger a copy-on-write.
     let target = pods[uid].flatMap {
-      $0.canPlan && !$0.awaitsSources ? $0.probeTarget(host: configuration.address) : nil
+      $0.canPlan && !$0.awaitsConfigSources ? $0.probeTarget(host: configuration.address) : nil
     }
     guard let target else { return }
     let calls = pods[uid]?.health.startDueCalls(of: target, now: context.now) ?? []

@@ -6,29 +6,30 @@ import Objects
 /// Watches each ConfigMap and Secret for as long as a pod on the node reads it.
 extension AgentCore {
   mutating func updateConfigSourceWatches(of uid: String, _ context: inout StepContext) {
-    let (needed, current) = (pods[uid]?.watchedSources ?? [], sourcesByPod[uid] ?? [])
+    let (needed, current) = (pods[uid]?.watchedConfigSources ?? [], sourcesByPod[uid] ?? [])
     guard needed != current else { return }
     sourcesByPod[uid] = needed.isEmpty ? nil : needed
     for key in current.subtracting(needed).inStoreOrder {
-      sources[key]?.readers[uid] = nil
-      guard sources[key]?.readers.isEmpty == true else { continue }
-      if let watch = sources.removeValue(forKey: key)?.informer.watch {
+      configSources[key]?.consumerPods[uid] = nil
+      guard configSources[key]?.consumerPods.isEmpty == true else { continue }
+      if let watch = configSources.removeValue(forKey: key)?.informer.watch {
         context.effects.append(.store(.cancelWatch(watch)))
       }
     }
     for key in needed.subtracting(current).inStoreOrder {
-      if sources[key]?.informer.isListed == true {
+      if configSources[key]?.informer.isListed == true {
         // Require the pod's revision, so that the pod gets data that is no older than itself.
         let revision = min(pods[uid]?.storedSpec?.revision ?? 0, session.informer?.revision ?? 0)
-        sources[key]?.readers[uid] = revision
-        sources[key]?.informer.requireRevision(revision)
+        configSources[key]?.consumerPods[uid] = revision
+        configSources[key]?.informer.requireRevision(revision)
         performSourceInformerAction(
-          sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+          configSources[key]?.informer.dueAction(now: context.now), with: key, &context)
       } else {
         // No minimum revision is needed, because a read that starts now returns data that is newer
         // than every pod. The response to an earlier read is dropped.
-        sources[key, default: ConfigSourceWatch(key)].readers[uid] = 0
-        performSourceInformerAction(sources[key]?.informer.startListing(), with: key, &context)
+        configSources[key, default: ConfigSourceWatch(key)].consumerPods[uid] = 0
+        performSourceInformerAction(
+          configSources[key]?.informer.startListing(), with: key, &context)
       }
     }
     _ = applyConfigSources(to: uid, at: context.moment)
@@ -37,26 +38,29 @@ extension AgentCore {
   mutating func handleConfigSourceResponse(
     _ id: StoreCallID, _ result: StoreResult, _ context: inout StepContext
   ) {
-    guard let key = sources.first(where: { $0.value.pendingList == id })?.key else { return }
+    guard let key = configSources.first(where: { $0.value.pendingList == id })?.key else { return }
     performSourceInformerAction(
-      sources[key]?.informer.handle(result, now: context.now, random: &random), with: key, &context)
+      configSources[key]?.informer.handle(result, now: context.now, random: &random), with: key,
+      &context)
   }
 
   mutating func handleConfigSourceWatchEvents(
     _ id: StoreWatchID, _ delivery: StoreWatchDelivery, _ context: inout StepContext
   ) {
-    guard let key = sources.first(where: { $0.value.informer.watch == id })?.key else { return }
+    guard let key = configSources.first(where: { $0.value.informer.watch == id })?.key else {
+      return
+    }
     performSourceInformerAction(
-      sources[key]?.informer.handle(delivery, now: context.now, random: &random), with: key,
+      configSources[key]?.informer.handle(delivery, now: context.now, random: &random), with: key,
       &context)
     performSourceInformerAction(
-      sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+      configSources[key]?.informer.dueAction(now: context.now), with: key, &context)
   }
 
   mutating func runSourceInformerTimers(_ context: inout StepContext) {
-    for key in sources.filter({ $0.value.informer.nextDue != nil }).keys.inStoreOrder {
+    for key in configSources.filter({ $0.value.informer.nextDue != nil }).keys.inStoreOrder {
       performSourceInformerAction(
-        sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+        configSources[key]?.informer.dueAction(now: context.now), with: key, &context)
     }
   }
 
@@ -66,24 +70,25 @@ extension AgentCore {
     switch next {
     case .list(let request):
       let id = sendStoreCall(.range(request), &context)
-      sources[key]?.pendingList = id
+      configSources[key]?.pendingList = id
     case .listed(let found):
-      sources[key]?.updateContents(found.first?.value)
+      configSources[key]?.updateContents(found.first?.value)
       let watch = session.nextWatchID()
-      if let request = sources[key]?.informer.startWatch(watch) {
+      if let request = configSources[key]?.informer.startWatch(watch) {
         context.effects.append(.store(.watch(watch, request)))
       }
       performSourceInformerAction(
-        sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+        configSources[key]?.informer.dueAction(now: context.now), with: key, &context)
       notifyConsumerPods(of: key, isChanged: true, &context)
     case .changed(let changes):
-      if let last = changes.last { sources[key]?.updateContents(last.value?.value) }
+      if let last = changes.last { configSources[key]?.updateContents(last.value?.value) }
       notifyConsumerPods(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
       // Log the failure only if a pod is waiting for the object. The revision that deletes the last
       // pod also revokes access, so this watch may fail before the pod's deletion is seen.
-      let isAwaited = sources[key]?.readers.keys.contains { pods[$0]?.sources == nil } == true
+      let isAwaited =
+        configSources[key]?.consumerPods.keys.contains { pods[$0]?.configSources == nil } == true
       guard isAwaited else { return }
       context.log(
         "failed to read a pod's ConfigMaps and Secrets",
@@ -95,7 +100,9 @@ extension AgentCore {
   private mutating func notifyConsumerPods(
     of key: ObjectKey, isChanged: Bool, _ context: inout StepContext
   ) {
-    let readers = sources[key]?.readers.keys.filter { isChanged || pods[$0]?.sources == nil } ?? []
+    let readers =
+      configSources[key]?.consumerPods.keys.filter { isChanged || pods[$0]?.configSources == nil }
+      ?? []
     for uid in readers.sorted() where applyConfigSources(to: uid, at: context.moment) {
       planPod(uid, &context)
     }
@@ -103,14 +110,16 @@ extension AgentCore {
 
   /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they changed.
   private mutating func applyConfigSources(to uid: String, at moment: ClockReading) -> Bool {
-    guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedSources else { return false }
+    guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedConfigSources else {
+      return false
+    }
     var contents = ConfigSourceContents()
     for key in keys {
-      guard let source = sources[key], source.isCurrent(for: uid) else { return false }
+      guard let source = configSources[key], source.isCurrent(for: uid) else { return false }
       contents.files[key] = source.files
       contents.variables[key] = source.variables
     }
-    guard contents != pods[uid]?.sources else { return false }
+    guard contents != pods[uid]?.configSources else { return false }
     let decodingContext = decodingContext
     pods[uid]?.update(sources: contents, for: decodingContext, at: moment)
     return true

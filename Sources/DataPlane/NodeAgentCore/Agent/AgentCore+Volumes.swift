@@ -58,7 +58,7 @@ extension AgentCore {
       context.log("a volume operation failed", [["volume", name], ["error", cause]])
       let warning = EventMessage.warning("VolumeConditionAbnormal", "Volume \(name): \(cause)")
       for pod in podUIDs.compactMap({ pods[$0]?.pod }) {
-        let paths = pod.setup?.volumes.claimPaths.values
+        let paths = pod.ociConfiguration?.volumes.claimPaths.values
         guard paths?.contains(where: { $0.contains(bytes: "/volumes/\(name)/") }) == true else {
           continue
         }

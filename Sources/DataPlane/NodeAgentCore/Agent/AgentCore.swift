@@ -146,7 +146,7 @@ public struct AgentCore: Core, Sendable {
   var usageScans: [PressureSignal: UsageScanState] = [:]
   @IndirectOptional var shutdown: ShutdownState?
   var staticPods: [StaticPod] = []
-  var sources: [ObjectKey: ConfigSourceWatch] = [:]
+  var configSources: [ObjectKey: ConfigSourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   /// The Service watches, by namespace.
   var services: [String: ServiceWatch] = [:]
@@ -246,7 +246,7 @@ public struct AgentCore: Core, Sendable {
   }
 
   private mutating func scheduleTick(_ context: inout StepContext) {
-    var times = session.dueTimes + sources.values.compactMap(\.informer.nextDue)
+    var times = session.dueTimes + configSources.values.compactMap(\.informer.nextDue)
     times += services.values.compactMap(\.informer.nextDue)
     if session.canWrite, reports.writesInFlight < configuration.writesMax, let due = reports.nextDue
     {

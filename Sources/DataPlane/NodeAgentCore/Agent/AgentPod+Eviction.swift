@@ -5,7 +5,9 @@ extension AgentPod {
   /// How long after its grace period the node still waits for a pod to terminate.
   private static let terminationTimeout = Duration.seconds(30)
 
-  var disruption: EvictionTerminationSettings? { (eviction ?? desiredState?.failure)?.disruption }
+  var terminationSettings: EvictionTerminationSettings? {
+    (eviction ?? desiredState?.failure)?.terminationSettings
+  }
 
   /// Whether no container runs or will run, and the pod's teardown has finished or keeps failing.
   var isTerminated: Bool {
@@ -17,7 +19,7 @@ extension AgentPod {
   /// Whether no container runs or is about to start.
   var hasNoRunningContainers: Bool {
     pendingDesiredState == nil
-      && (desiredState?.containers ?? []).allSatisfy(progress.hasTerminated)
+      && (desiredState?.containers ?? []).allSatisfy(containerPhases.hasTerminated)
   }
 
   /// Whether the pod's restart policy allows its containers to be stopped and started again.
@@ -27,14 +29,15 @@ extension AgentPod {
   }
 
   func isTerminatingSoon(now: Instant) -> Bool {
-    guard let disruption, let gracePeriodStart, !isTerminated else { return false }
+    guard let terminationSettings, let gracePeriodStart, !isTerminated else { return false }
     // A pod may have been terminating for a long time before an eviction shortens its grace period.
     let since = max(gracePeriodStart, evictedAt ?? gracePeriodStart)
-    return now - since < .seconds(disruption.graceSecondsMax) + Self.terminationTimeout
+    return now - since < .seconds(terminationSettings.graceSecondsMax) + Self.terminationTimeout
   }
 
   /// Whether an eviction would terminate the pod, or terminate it sooner.
   func isEvictable(for threshold: MetEvictionThreshold) -> Bool {
-    desiredState != nil && !isTerminated && threshold.disruption.isStricter(than: disruption)
+    desiredState != nil && !isTerminated
+      && threshold.terminationSettings.isStricter(than: terminationSettings)
   }
 }

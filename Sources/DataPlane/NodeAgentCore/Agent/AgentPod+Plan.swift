@@ -24,19 +24,19 @@ extension AgentPod {
   {
     prerequisites.isAPIServerOptional = node.isAPIServerOptional
     prerequisites.defersAPIAccess =
-      node.isInitialSyncOverdue && sources == nil && observedState?.firstStart != nil
-      && pod?.setup?.readsOnlyAPIAccess == true
-    if let setup = pod?.setup, needsSandbox, !node.isQueuedForStart {
+      node.isInitialSyncOverdue && configSources == nil && observedState?.firstStart != nil
+      && pod?.ociConfiguration?.readsOnlyAPIAccess == true
+    if let setup = pod?.ociConfiguration, needsSandbox, !node.isQueuedForStart {
       prerequisites.mountVolumes(
         setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
       prerequisites.advanceSetup(
-        setup, sources: usableSources, desiredState: desiredState,
+        setup, sources: usableConfigSources, desiredState: desiredState,
         decodingContext: node.decodingContext, &context)
     }
     var input = planInput
     input.rejection = node.rejection
     var effects = node.planner.plan(input, now: context.now)
-    if let setup = pod?.setup {
+    if let setup = pod?.ociConfiguration {
       var due: [String: Int] = [:]
       for case .prepare(let container, let attempt) in effects { due[container] = attempt }
       if shouldRun, needsSandbox { fetchImages(of: setup, due: due, &context) }
@@ -53,15 +53,15 @@ extension AgentPod {
     return effects
   }
 
-  private var usableSources: ConfigSourceContents? {
-    prerequisites.defersAPIAccess ? ConfigSourceContents() : sources
+  private var usableConfigSources: ConfigSourceContents? {
+    prerequisites.defersAPIAccess ? ConfigSourceContents() : configSources
   }
 
   /// Requests images, also for containers yet to run, so pulls do not wait for init containers.
   private mutating func fetchImages(
     of setup: OCIPodConfiguration, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
-    guard let secrets = setup.pullSecrets(in: sources) else { return }
+    guard let secrets = setup.pullSecrets(in: configSources) else { return }
     for template in setup.templates
     where due[template.name] != nil || desiredState?[template.name] == nil {
       prerequisites.fetchImage(
@@ -74,7 +74,7 @@ extension AgentPod {
     on readySandbox: PodPlanner.ReadySandbox, _ node: NodeContext,
     _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
-    guard let sources = usableSources else {
+    guard let sources = usableConfigSources else {
       // Without the store, the container restarts with its previous spec.
       guard !node.hasStoreSession, let last = desiredState?[template.name]?.spec,
         last.oci?.sandboxID == readySandbox.sandbox.id, last.oci?.imageName == template.imageName,
@@ -83,7 +83,7 @@ extension AgentPod {
       return last
     }
     var decodingContext = node.decodingContext
-    decodingContext.sources = sources.variables
+    decodingContext.configSources = sources.variables
     decodingContext.addresses.assigned = readySandbox.addresses
     return prerequisites.containerSpec(
       of: template, in: setup, decodingContext: decodingContext, &context)

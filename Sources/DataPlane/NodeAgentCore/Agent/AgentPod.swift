@@ -28,7 +28,7 @@ struct AgentPod: Sendable {
   private var runtime = RuntimeClass.process
   private var sourceKeys: Set<ObjectKey> = []
   /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
-  private(set) var sources: ConfigSourceContents? = ConfigSourceContents()
+  private(set) var configSources: ConfigSourceContents? = ConfigSourceContents()
   var admittedAt: ClockReading?
   @IndirectOptional var resizeRejection: WaitingReason?
   @Indirect var prerequisites = PodPrerequisites()
@@ -65,26 +65,26 @@ struct AgentPod: Sendable {
 
   /// Whether planning must wait for ConfigMaps and Secrets. The environment of host processes is
   /// resolved when the pod is decoded.
-  var awaitsSources: Bool {
-    guard case .run = intent, disruption == nil else { return false }
-    return sources == nil && runtime == .process
+  var awaitsConfigSources: Bool {
+    guard case .run = intent, terminationSettings == nil else { return false }
+    return configSources == nil && runtime == .process
   }
 
-  var watchedSources: Set<ObjectKey> {
+  var watchedConfigSources: Set<ObjectKey> {
     let isFinished =
       storedSpec?.isKeyDeleted == true
       || (desiredState?.isReleased == true && runtime == .containers)
     return isFinished && !shouldRun ? [] : sourceKeys
   }
 
-  var progress: PodContainerPhases {
+  var containerPhases: PodContainerPhases {
     PodContainerPhases(desiredState: desiredState, observedState: observedState)
   }
 
   /// Whether the pod is not deleted, has not completed, and has not been failed by the node.
   var shouldRun: Bool {
     guard case .run(let pod) = intent, desiredState?.failure == nil else { return false }
-    return !progress.isFinished(pod)
+    return !containerPhases.isFinished(pod)
   }
 
   /// Whether the spec and the desired state are on disk. If not, planning waits for the write.
@@ -113,7 +113,7 @@ struct AgentPod: Sendable {
 
   /// Whether the resources in the spec differ from those in the desired state.
   var needsResize: Bool {
-    guard let setup = pod?.setup, let desiredState = pendingDesiredState ?? desiredState,
+    guard let setup = pod?.ociConfiguration, let desiredState = pendingDesiredState ?? desiredState,
       desiredState.sandbox != nil
     else { return false }
     return setup.resources != desiredState.resources
@@ -154,15 +154,15 @@ struct AgentPod: Sendable {
   private mutating func updateGracePeriodStart(now: Instant) {
     var drainSeconds = 0
     switch intent {
-    case .run where disruption == nil && suspension == nil:
+    case .run where terminationSettings == nil && suspension == nil:
       gracePeriodStart = nil
       return
     // The pod was deleted before the node evicted it, so the control plane sets the drain time.
     case .stop(let pod)
-    where disruption?.drains != false && desiredState?.failure?.disruption == nil:
+    where terminationSettings?.drains != false && desiredState?.failure?.terminationSettings == nil:
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
     case .run(let pod), .stop(let pod):
-      guard (disruption ?? suspension)?.drains == true, !pod.isDrained else { break }
+      guard (terminationSettings ?? suspension)?.drains == true, !pod.isDrained else { break }
       drainSeconds = min(EvictionTerminationSettings.drainSecondsMax, pod.gracePeriodSeconds)
     case .remove, .invalid: break
     }
@@ -195,7 +195,7 @@ struct AgentPod: Sendable {
   mutating func update(
     sources: ConfigSourceContents, for decodingContext: PodDecodingContext, at moment: ClockReading
   ) {
-    self.sources = sources
+    self.configSources = sources
     prerequisites.invalidateVolumeContents()
     guard let storedSpec, runtime == .process else { return }
     applySpec(storedSpec, for: decodingContext)
@@ -259,10 +259,10 @@ struct AgentPod: Sendable {
       }
       setRequiredConfigSources(
         decodingContext.isHollow ? [] : Self.sourceKeys(object, for: decodingContext))
-      decodingContext.sources = sources?.variables
+      decodingContext.configSources = configSources?.variables
     }
     let pod = try Pod(value, uid: uid, for: decodingContext)
-    if let setup = pod.setup { setRequiredConfigSources(setup.sources) }
+    if let setup = pod.ociConfiguration { setRequiredConfigSources(setup.configSources) }
     return pod
   }
 
@@ -274,8 +274,8 @@ struct AgentPod: Sendable {
   }
 
   private mutating func setRequiredConfigSources(_ keys: [ObjectKey]) {
-    if !sourceKeys.isSuperset(of: keys) { sources = nil }
-    if keys.isEmpty { sources = ConfigSourceContents() }
+    if !sourceKeys.isSuperset(of: keys) { configSources = nil }
+    if keys.isEmpty { configSources = ConfigSourceContents() }
     sourceKeys = Set(keys)
   }
 
@@ -483,7 +483,8 @@ struct AgentPod: Sendable {
     var report = PodStatusReport(
       uid: uid, name: pod?.name ?? summary.name, namespace: pod?.namespace ?? summary.namespace,
       desiredRevision: storedSpec?.revision ?? 0, status: status)
-    report.hasMounts = !prerequisites.host.isEmpty && pod?.setup?.dependsOnDrivers == true
+    report.hasMounts =
+      !prerequisites.host.isEmpty && pod?.ociConfiguration?.dependsOnDrivers == true
     if storedSpec?.isKeyDeleted == false { report.staticPod = manifest }
     return report
   }

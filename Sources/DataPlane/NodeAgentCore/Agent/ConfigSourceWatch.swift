@@ -18,7 +18,7 @@ struct ConfigSourceWatch: Sendable {
   var pendingList: StoreCallID?
   /// The pods that read the object, each with the revision that the copy must reach first, so that
   /// a pod never starts with data that is older than the pod.
-  var readers: [String: Int64] = [:]
+  var consumerPods: [String: Int64] = [:]
   private(set) var files: [String: Bytes]?
   private(set) var variables: [String: Bytes]?
   private let isSecret: Bool
@@ -29,7 +29,7 @@ struct ConfigSourceWatch: Sendable {
   }
 
   func isCurrent(for uid: String) -> Bool {
-    informer.isListed && informer.revision >= readers[uid] ?? 0
+    informer.isListed && informer.revision >= consumerPods[uid] ?? 0
   }
 
   /// Updates the copy from the object's JSON, which is nil if the object was deleted.

@@ -135,13 +135,13 @@ extension AgentCore {
       {
         return failure
       }
-      let forbidden = pod.pod?.setup.flatMap {
+      let forbidden = pod.pod?.ociConfiguration.flatMap {
         configuration.network.admissionFailure(of: $0.sandbox)
       }
       if let failure = forbidden ?? makePodAdmission(excluding: uid).admissionFailure(of: pod) {
         return failure
       }
-      if pod.pod?.setup != nil { startQueue.add(uid, now: context.now) }
+      if pod.pod?.ociConfiguration != nil { startQueue.add(uid, now: context.now) }
     }
     pods[uid]?.admittedAt = context.moment
     return nil

@@ -8,7 +8,7 @@ public struct DeviceRequest: Hashable, Sendable {
   public let counts: [String: Int]
   /// The init containers that exit before this container starts. It can reuse their devices.
   let predecessors: Set<String>
-  public var claims: Result<[ContainerClaimUse], HostOperationError> = .success([])
+  public var claims: Result<[ContainerResourceClaim], HostOperationError> = .success([])
 }
 
 /// The devices of one resource that a container has. A pod's allocations are stored on the node

@@ -64,7 +64,7 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
 }
 
 /// A claim of a pod, and the part of it that one container gets.
-public struct ContainerClaimUse: Hashable, Sendable {
+public struct ContainerResourceClaim: Hashable, Sendable {
   public let claim: PodResourceClaimAllocation
   /// The names of the claim's requests that the container uses. An empty name means all requests.
   let requests: Set<String>
@@ -72,7 +72,7 @@ public struct ContainerClaimUse: Hashable, Sendable {
   /// Returns an entry for every claim of the pod, as all are prepared before any container starts.
   static func claimUses(of container: CoreV1.Container, in pod: CoreV1.Pod)
     throws(HostOperationError)
-    -> [ContainerClaimUse]
+    -> [ContainerResourceClaim]
   {
     let named = Dictionary(grouping: container.resources.claims, by: \.name)
     return try pod.spec.resourceClaims.map { entry throws(HostOperationError) in
@@ -81,7 +81,7 @@ public struct ContainerClaimUse: Hashable, Sendable {
         throw HostOperationError(
           json?["problem"]?.string ?? "waiting for the ResourceClaim of \"\(entry.name)\"")
       }
-      return ContainerClaimUse(
+      return ContainerResourceClaim(
         claim: PodResourceClaimAllocation(json, in: pod.metadata.namespaceOrDefault),
         requests: Set((named[entry.name] ?? []).map(\.request)))
     }

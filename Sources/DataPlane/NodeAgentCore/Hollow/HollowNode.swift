@@ -209,7 +209,7 @@ public struct HollowNode: Core, Sendable {
     switch command {
     case .saveSpec(let uid, let spec):
       disk[uid, default: StoredPod(uid: uid, spec: spec)].spec = spec
-      runtime.setExitPlan(HollowContainerExitSettings(pod: spec.value), in: uid)
+      runtime.setExitSettings(HollowContainerExitSettings(pod: spec.value), in: uid)
       response = storedPod(uid).map(PodRuntimeEvent.specSaved)
     case .saveDesiredState(let uid, let desiredState):
       disk[uid]?.desiredState = desiredState

@@ -6,7 +6,7 @@ struct HollowPod: Sendable {
   var observedState: ObservedPodState?
   /// The init containers that must complete before the others start.
   var runToCompletionContainers: Set<String> = []
-  var exitPlan: HollowContainerExitSettings?
+  var exitSettings: HollowContainerExitSettings?
   /// Each container's process, from its spawn until its cleanup.
   var processes: [String: HollowProcess] = [:]
   /// Each container's last observed exit.

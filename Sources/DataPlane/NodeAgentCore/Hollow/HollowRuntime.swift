@@ -112,9 +112,9 @@ public struct HollowRuntime: Sendable {
   }
 
   /// Sets when and how the pod's containers exit, including those that are already running.
-  mutating func setExitPlan(_ exitPlan: HollowContainerExitSettings?, in uid: String) {
-    guard exitPlan != pods[uid]?.exitPlan else { return }
-    pods[uid, default: HollowPod()].exitPlan = exitPlan
+  mutating func setExitSettings(_ exitPlan: HollowContainerExitSettings?, in uid: String) {
+    guard exitPlan != pods[uid]?.exitSettings else { return }
+    pods[uid, default: HollowPod()].exitSettings = exitPlan
     for name in exitPlan?.containers ?? [] { schedulePlannedExit(of: name, in: uid) }
   }
 
@@ -256,7 +256,7 @@ public struct HollowRuntime: Sendable {
       if isObserved { pods[uid]?.exitRecords[name] = ExitRecord(process: identity, status: exit) }
       event = .exited(name: name, isObserved ? exit : nil)
     case .runTimeElapsed(let name, let identity, let exitPlan):
-      guard exitPlan == pods[uid]?.exitPlan else { return }
+      guard exitPlan == pods[uid]?.exitSettings else { return }
       return scheduleEvent(
         .exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
     case .tick: event = .tick
@@ -296,7 +296,7 @@ public struct HollowRuntime: Sendable {
   }
 
   private mutating func schedulePlannedExit(of name: String, in uid: String) {
-    guard let exitPlan = pods[uid]?.exitPlan, exitPlan.containers.contains(name),
+    guard let exitPlan = pods[uid]?.exitSettings, exitPlan.containers.contains(name),
       let process = pods[uid]?.processes[name], let startedAt = process.startedAt
     else { return }
     scheduleEvent(

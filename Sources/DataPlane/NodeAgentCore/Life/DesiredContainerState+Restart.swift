@@ -4,17 +4,17 @@ import Base
 extension DesiredContainerState {
   /// Whether to restart after this exit. A stopped attempt has not completed, even with code 0.
   func shouldRestart(after exit: ContainerExit, by rules: RestartRules) -> Bool {
-    isStoppedWithoutFailure || isReset || rules.shouldRestart(after: exit)
+    isStoppedWithoutFailure || isMarkedForRestartAll || rules.shouldRestart(after: exit)
       || (stop != nil && rules.policy != .never)
   }
 
   /// Whether the whole pod is restarting and this container has not started again yet. Like a
   /// container of an earlier sandbox, it waits for the init containers.
-  var isReset: Bool { spec.oci?.sandboxID == Self.resetSandbox }
+  var isMarkedForRestartAll: Bool { spec.oci?.sandboxID == Self.restartAllSandboxID }
 
-  mutating func markForRestartAllContainers() { spec.oci?.sandboxID = Self.resetSandbox }
+  mutating func markForRestartAllContainers() { spec.oci?.sandboxID = Self.restartAllSandboxID }
 
-  private static let resetSandbox = "reset"
+  private static let restartAllSandboxID = "reset"
 
   /// Returns the consecutive restart count that determines the backoff after this exit.
   func consecutiveRestarts(before exit: ContainerExit, _ backoff: RestartBackoff) -> Int {

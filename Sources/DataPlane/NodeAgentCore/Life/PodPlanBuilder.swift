@@ -56,15 +56,15 @@ struct PodPlanBuilder {
       desiredState.failure = failure
       return stopPod(pod)
     }
-    let isFinished = progress.isFinished(pod)
+    let isFinished = containerPhases.isFinished(pod)
     if input.suspension != nil, !isFinished { return stopPod(pod) }
-    if let setup = pod.setup, !isFinished {
+    if let setup = pod.ociConfiguration, !isFinished {
       guard switchToReadySandbox(graceSeconds: pod.gracePeriodSeconds) else { return }
       if desiredState.sandbox != nil, input.resizeRejection == nil {
         desiredState.resources = setup.resources
       }
     }
-    if progress.shouldRestartAll(pod), !restartAllContainers(pod) { return }
+    if containerPhases.shouldRestartAll(pod), !restartAllContainers(pod) { return }
     if let grace = pod.stopGraceSeconds {
       for index in desiredState.containers.indices { stopContainer(index, graceSeconds: grace) }
     } else {
@@ -84,7 +84,7 @@ struct PodPlanBuilder {
   private func podFailure(of pod: Pod) -> PodFailure? {
     if let existing = desiredState.failure { return existing }
     if input.desiredState == nil, let rejection = input.rejection { return rejection }
-    if progress.isFinished(pod) { return nil }
+    if containerPhases.isFinished(pod) { return nil }
     guard let deadline = input.activeDeadline, deadline <= now else { return input.eviction }
     return .deadlineExceeded
   }
@@ -99,7 +99,7 @@ struct PodPlanBuilder {
     guard let readySandbox = input.readySandbox else { return true }
     if readySandbox.sandbox.id != desiredState.sandbox?.id, !isSettled {
       for index in desiredState.containers.indices
-      where !progress.hasTerminated(desiredState.containers[index]) {
+      where !containerPhases.hasTerminated(desiredState.containers[index]) {
         stopContainer(index, graceSeconds: graceSeconds, isProbeFailure: true)
       }
       return false
@@ -113,7 +113,7 @@ struct PodPlanBuilder {
   /// Kills all containers, and then marks them to restart in order. Returns false while any runs.
   private mutating func restartAllContainers(_ pod: Pod) -> Bool {
     let indices = (pod.initContainers + pod.containers).compactMap { index(of: $0.name) }
-    let running = indices.filter { !progress.hasTerminated(desiredState.containers[$0]) }
+    let running = indices.filter { !containerPhases.hasTerminated(desiredState.containers[$0]) }
     for index in running { stopContainer(index, graceSeconds: 0) }
     guard running.isEmpty else { return false }
     for index in indices { desiredState.containers[index].markForRestartAllContainers() }
@@ -122,14 +122,14 @@ struct PodPlanBuilder {
 
   private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
     // A finished pod of OCI containers has no sandbox, so an image change does not restart it.
-    if isFinished, pod.setup != nil { return [] }
+    if isFinished, pod.ociConfiguration != nil { return [] }
     var due: [ContainerSpec] = []
-    let hasStarted = progress.isInitialized(pod)
+    let hasStarted = containerPhases.isInitialized(pod)
     for spec in pod.initContainers {
       if pod.isSidecar(spec.name) {
         if !isFinished { due.append(spec) }
         if !hasStarted && !input.health.started.contains(spec.name) { return due }
-      } else if !hasStarted, !progress.hasCompleted(spec.name) {
+      } else if !hasStarted, !containerPhases.hasCompleted(spec.name) {
         return due + [spec]
       }
     }
@@ -137,7 +137,7 @@ struct PodPlanBuilder {
   }
 
   private mutating func planEphemeralContainers(_ pod: Pod, isFinished: Bool) {
-    for spec in pod.ephemeralContainers where pod.setup != nil {
+    for spec in pod.ephemeralContainers where pod.ociConfiguration != nil {
       if let index = index(of: spec.name) {
         if isFinished { stopContainer(index, graceSeconds: 0) }
       } else if !isFinished {
@@ -153,10 +153,10 @@ struct PodPlanBuilder {
   private mutating func reconcileContainer(_ spec: ContainerSpec, of pod: Pod) {
     guard let index = index(of: spec.name) else { return startContainer(spec, of: pod) }
     let container = desiredState.containers[index]
-    let template = pod.setup?[spec.name]
+    let template = pod.ociConfiguration?[spec.name]
     let isChanged =
       template.map { $0.imageName != container.spec.oci?.imageName } ?? (container.spec != spec)
-    switch progress.phase(of: container) {
+    switch containerPhases.phase(of: container) {
     case .pending: break
     case .running:
       guard container.stop == nil else { return }
@@ -174,8 +174,8 @@ struct PodPlanBuilder {
     case .exited(let exit):
       // An init container's results may have been lost with the sandbox, as in a memory volume.
       let mustRerun =
-        !progress.isInCurrentSandbox(spec.name) && pod.initContainers.contains(spec)
-        && !container.isReset
+        !containerPhases.isInCurrentSandbox(spec.name) && pod.initContainers.contains(spec)
+        && !container.isMarkedForRestartAll
       let shouldRestart = container.shouldRestart(after: exit, by: pod.restartRules(of: spec.name))
       if mustRerun || (isChanged && (shouldRestart || template == nil)) {
         startContainer(spec, of: pod)
@@ -201,7 +201,7 @@ struct PodPlanBuilder {
     // The observed attempt number is higher only if the desired state was lost. Adopt that number,
     // so that the attempt does not run again.
     let attempt = max((last?.attempt ?? 0) + 1, input.observedState?[spec.name]?.attempt ?? 0)
-    guard var spec = pod.setup == nil ? spec : input.preparedSpecs[spec.name] else {
+    guard var spec = pod.ociConfiguration == nil ? spec : input.preparedSpecs[spec.name] else {
       isPreparing = true
       return effects.append(.prepare(container: spec.name, attempt: attempt))
     }
@@ -243,7 +243,7 @@ struct PodPlanBuilder {
     let names = Set(pod.containerNames)
     for index in desiredState.containers.indices.reversed()
     where !names.contains(desiredState.containers[index].spec.name) {
-      if progress.hasTerminated(desiredState.containers[index]) {
+      if containerPhases.hasTerminated(desiredState.containers[index]) {
         desiredState.containers.remove(at: index)
       } else if desiredState.containers[index].stop == nil {
         stopContainer(index, graceSeconds: pod.gracePeriodSeconds)
@@ -265,12 +265,15 @@ struct PodPlanBuilder {
     var haveOthersExited = true
     for index in desiredState.containers.indices
     where !input.sidecars.contains(desiredState.containers[index].spec.name) {
-      haveOthersExited = haveOthersExited && progress.hasTerminated(desiredState.containers[index])
+      haveOthersExited =
+        haveOthersExited && containerPhases.hasTerminated(desiredState.containers[index])
       stopContainer(index, graceSeconds: graceSeconds)
     }
     // Also cancel pending sidecars, which might find no sandbox and are no longer needed.
     for index in desiredState.containers.indices where desiredState.sandbox != nil {
-      guard case .pending = progress.phase(of: desiredState.containers[index]) else { continue }
+      guard case .pending = containerPhases.phase(of: desiredState.containers[index]) else {
+        continue
+      }
       stopContainer(index, graceSeconds: graceSeconds)
     }
     if haveOthersExited || graceSeconds == 0 { return stopSidecars(graceSeconds: graceSeconds) }
@@ -284,7 +287,8 @@ struct PodPlanBuilder {
   /// Stops the sidecars one at a time in reverse order, or all together if the grace period is 0.
   private mutating func stopSidecars(graceSeconds: Int) {
     for name in input.sidecars.reversed() {
-      guard let index = index(of: name), !progress.hasTerminated(desiredState.containers[index])
+      guard let index = index(of: name),
+        !containerPhases.hasTerminated(desiredState.containers[index])
       else { continue }
       stopContainer(index, graceSeconds: graceSeconds, since: input.gracePeriodStart)
       if graceSeconds > 0 { return }
@@ -299,13 +303,14 @@ struct PodPlanBuilder {
   ) {
     let container = desiredState.containers[index]
     // The container exited by itself, which must not look like a requested stop.
-    if case .exited = progress.phase(of: container) { return }
-    let disruption = (input.eviction ?? desiredState.failure)?.disruption ?? input.suspension
+    if case .exited = containerPhases.phase(of: container) { return }
+    let disruption =
+      (input.eviction ?? desiredState.failure)?.terminationSettings ?? input.suspension
     let graceMax = disruption?.graceSecondsMax ?? .max
     let grace = Int64(max(0, min(graceSeconds, graceMax))) * 1000
     var since = since
     if let earlier = container.stop, earlier.graceMilliseconds <= grace { return }
-    if grace > 0, container.stop == nil, case .running = progress.phase(of: container),
+    if grace > 0, container.stop == nil, case .running = containerPhases.phase(of: container),
       let preStop = input.health.preStops[container.spec.name]
     {
       switch preStop {
@@ -327,13 +332,13 @@ struct PodPlanBuilder {
 
   // MARK: - Pod state
 
-  private var progress: PodContainerPhases {
+  private var containerPhases: PodContainerPhases {
     PodContainerPhases(desiredState: desiredState, observedState: input.observedState)
   }
 
   /// Whether the supervisor has processed the desired state, and no container runs or is about to.
   private var isSettled: Bool {
-    !isRunningAnything && desiredState.containers.allSatisfy(progress.hasTerminated)
+    !isRunningAnything && desiredState.containers.allSatisfy(containerPhases.hasTerminated)
   }
 
   private var isRunningAnything: Bool {
@@ -344,7 +349,7 @@ struct PodPlanBuilder {
   private var isComplete: Bool {
     switch input.intent {
     case .stop, .remove, .invalid: true
-    case .run(let pod): desiredState.failure != nil || progress.isFinished(pod)
+    case .run(let pod): desiredState.failure != nil || containerPhases.isFinished(pod)
     }
   }
 
@@ -353,7 +358,11 @@ struct PodPlanBuilder {
   private var needsSupervisor: Bool {
     if desiredState.containers.isEmpty, isPreparing { return true }
     let wouldStart = desiredState.containers.contains { container in
-      if case .pending = progress.phase(of: container) { container.stop == nil } else { false }
+      if case .pending = containerPhases.phase(of: container) {
+        container.stop == nil
+      } else {
+        false
+      }
     }
     // The sandbox in the desired state may have been lost in a reboot.
     if wouldStart, desiredState.sandbox != nil, input.readySandbox == nil { return false }

@@ -81,7 +81,7 @@ extension AgentPod {
 
   /// The containers that wait to restart. As in the pod status, their exit is their last state.
   private var restarting: Set<String> {
-    guard case .run(let pod) = intent, !progress.isFinished(pod) else { return [] }
+    guard case .run(let pod) = intent, !containerPhases.isFinished(pod) else { return [] }
     let names = (observedState?.containers ?? []).compactMap { container -> String? in
       guard case .exited(let exit) = container.state else { return nil }
       return pod.restartRules(of: container.name).shouldRestart(after: exit) ? container.name : nil

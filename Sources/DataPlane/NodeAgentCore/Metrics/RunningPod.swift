@@ -40,10 +40,10 @@ extension AgentCore {
       return RunningPod(
         name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
         hasOwnNetwork: pods[uid]?.desiredState?.sandbox?.network != nil,
-        claimPaths: pod.setup?.volumes.claimPaths ?? [:],
-        claimStats: (pod.setup?.volumes.claimTargets ?? [:]).compactMapValues {
+        claimPaths: pod.ociConfiguration?.volumes.claimPaths ?? [:],
+        claimStats: (pod.ociConfiguration?.volumes.claimTargets ?? [:]).compactMapValues {
           pods[uid]?.prerequisites.mounts[$0]?.state.stats
-        }, claimVolumes: pod.setup?.volumes.claimNames ?? [:],
+        }, claimVolumes: pod.ociConfiguration?.volumes.claimNames ?? [:],
         startTime: pods[uid]?.desiredState?.admittedAt)
     }
   }

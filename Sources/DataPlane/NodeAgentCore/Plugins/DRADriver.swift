@@ -25,7 +25,7 @@ public struct DRADriver: Sendable {
   }
 
   /// Reads the response to `prepareCall`, and returns the CDI devices that a container gets.
-  public func cdiDevices(in response: PluginMessage, for use: ContainerClaimUse)
+  public func cdiDevices(in response: PluginMessage, for use: ContainerResourceClaim)
     throws(HostOperationError)
     -> [String]
   {
@@ -41,9 +41,9 @@ public struct DRADriver: Sendable {
     _ = try claimResult(in: response, for: claim, errorField: 1, "unprepare")
   }
 
-  public static func deleteSlicesCall(of driver: String, from node: String) -> APICall {
+  public static func deleteSlicesCall(of driver: String, from node: String) -> APIServerRequest {
     let selector = PercentEncoding.encoded("spec.nodeName=\(node),spec.driver=\(driver)")
-    return APICall(
+    return APIServerRequest(
       method: "DELETE", path: "/apis/resource.k8s.io/v1/resourceslices?fieldSelector=\(selector)",
       contentType: "application/json", body: Bytes())
   }

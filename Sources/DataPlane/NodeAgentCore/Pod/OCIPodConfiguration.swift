@@ -12,7 +12,7 @@ final class OCIPodConfiguration: Sendable {
   let templates: [ContainerTemplate]
   let pullSecrets: [ObjectKey]
   /// Every ConfigMap and Secret that the pod reads.
-  let sources: [ObjectKey]
+  let configSources: [ObjectKey]
   private let pod: CoreV1.Pod
 
   static let containerLists = ["initContainers", "containers", "ephemeralContainers"]
@@ -40,14 +40,15 @@ final class OCIPodConfiguration: Sendable {
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
       PodConfigSources.key(.secret, CoreV1.LocalObjectReference($0).name, in: name.namespace)
     }.filter { seen.insert($0).inserted }
-    sources =
-      PodConfigSources.environmentSourceKeys(of: pod.spec, in: name.namespace) + volumes.sources
+    configSources =
+      PodConfigSources.environmentSourceKeys(of: pod.spec, in: name.namespace)
+      + volumes.configSources
       + pullSecrets
   }
 
   /// Whether the pod reads only the default service account token and CA bundle from the cluster.
   var readsOnlyAPIAccess: Bool {
-    sources.map(\.name) == [PodConfigSources.rootCertificates] && volumes.tokens.count == 1
+    configSources.map(\.name) == [PodConfigSources.rootCertificates] && volumes.tokens.count == 1
   }
 
   subscript(container: String) -> ContainerTemplate? { templates.first { $0.name == container } }
@@ -76,7 +77,7 @@ final class OCIPodConfiguration: Sendable {
       container: template.name, counts: template.deviceCounts,
       predecessors: Set(precedingContainers.filter { !$0.isSidecar }.map(\.name)),
       claims: Result { () throws(HostOperationError) in
-        try ContainerClaimUse.claimUses(of: template.container, in: pod)
+        try ContainerResourceClaim.claimUses(of: template.container, in: pod)
       })
   }
 

@@ -13,7 +13,7 @@ public struct Pod: Equatable, Sendable {
   /// Added to a running pod for debugging. Each runs once and does not affect the pod's phase.
   public var ephemeralContainers: [ContainerSpec] = []
   /// Nil for a pod that runs as host processes.
-  var setup: OCIPodConfiguration?
+  var ociConfiguration: OCIPodConfiguration?
   /// The QoS class for OOM scores if `setup` does not determine it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
   var oomOverride: PodResources.QoSClass?

@@ -11,7 +11,7 @@ public struct PodDecodingContext: Equatable, Sendable {
   /// The environment of each host process that has already started, by container name.
   public var startedEnvironments: [String: [EnvironmentVariable]] = [:]
   /// The data of the ConfigMaps and Secrets that exist; nil before they are read.
-  public var sources: [ObjectKey: [String: Bytes]]?
+  public var configSources: [ObjectKey: [String: Bytes]]?
   /// The files that the container's variables are read from; nil for a host process.
   var files: VolumeEnvironmentFile.Contents?
   public var node = ""
@@ -104,11 +104,13 @@ extension Pod {
       isStarted: decodingContext.isAdopted, otherwise: nil
     ) { () throws(PodError) in try spec["activeDeadlineSeconds"].readSeconds() }
     if decodingContext.runtime == .containers {
-      setup = try OCIPodConfiguration(
+      ociConfiguration = try OCIPodConfiguration(
         decodingContext.isHollow ? OCIPodConfiguration.strippedForHollowNode(pod) : pod,
         name: apiName, clusterDomain: decodingContext.clusterDomain)
     }
-    guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }
+    guard ociConfiguration == nil, !decodingContext.isHollow, !decodingContext.isAdopted else {
+      return
+    }
     if RuntimeClass.chosen(by: pod) == .containers {
       throw .unsupported(fields: ["spec.runtimeClassName"])
     }

@@ -83,7 +83,7 @@ struct PodFieldResolver {
   private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError)
     -> [String: Bytes]?
   {
-    guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
+    guard let sources = decodingContext.configSources, !decodingContext.isHollow else { return nil }
     let name = try reader["name"].requiredText()
     if let key = PodConfigSources.key(kind, name, in: namespace), let values = sources[key] {
       return values

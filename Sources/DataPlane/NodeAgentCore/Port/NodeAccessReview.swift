@@ -3,7 +3,7 @@ import JSON
 
 /// A TokenReview or a SubjectAccessReview that the node agent sends to an API server.
 public struct NodeAccessReview: Equatable, Sendable {
-  public let call: APICall
+  public let call: APIServerRequest
   private let isTokenReview: Bool
 
   public struct Result: Equatable, Sendable {
@@ -32,7 +32,8 @@ public struct NodeAccessReview: Equatable, Sendable {
     call = Self.makeReviewCall("authorization", "SubjectAccessReview", .object(spec))
   }
 
-  private static func makeReviewCall(_ group: String, _ kind: String, _ spec: JSONValue) -> APICall
+  private static func makeReviewCall(_ group: String, _ kind: String, _ spec: JSONValue)
+    -> APIServerRequest
   {
     let version = "\(group).k8s.io/v1"
     return .create(

@@ -13,7 +13,7 @@ struct HostPrerequisites: Sendable {
   private(set) var volumes: VolumeContents?
   private(set) var storageViolation: String?
   private(set) var retries = RetryState()
-  @IndirectOptional private var currentStep: HostOperation?
+  @IndirectOptional private var currentOperation: HostOperation?
   private var measureAt: Instant?
   private var phase: Phase
 
@@ -45,7 +45,7 @@ struct HostPrerequisites: Sendable {
     // A pod that is needed again first finishes its teardown.
     if isRemoving { return advanceTeardown(&context) }
     phase = .provisioned
-    guard currentStep == nil, context.isDueElseScheduleWakeUp(retries.due) else { return }
+    guard currentOperation == nil, context.isDueElseScheduleWakeUp(retries.due) else { return }
     guard let sandbox else { return startOperation(.createSandbox(setup.sandbox), &context) }
     guard addresses != nil else {
       return startOperation(.attachNetwork(setup.sandbox, sandbox), &context)
@@ -62,7 +62,7 @@ struct HostPrerequisites: Sendable {
   }
 
   mutating func advanceTeardown(_ context: inout PrerequisiteContext) {
-    guard currentStep == nil else { return }
+    guard currentOperation == nil else { return }
     if phase == .provisioned {
       self = HostPrerequisites()
       phase = .removing(HostOperation.ResourceKind.allCases)
@@ -75,12 +75,12 @@ struct HostPrerequisites: Sendable {
 
   private mutating func startOperation(_ step: HostOperation, _ context: inout PrerequisiteContext)
   {
-    currentStep = step
+    currentOperation = step
     context.commands.append(.host(step))
   }
 
   mutating func handle(_ result: HostOperation.Outcome, _ context: inout PrerequisiteContext) {
-    guard let step = currentStep.take() else { return }
+    guard let step = currentOperation.take() else { return }
     switch result {
     case .failed(let failure):
       let event = Self.failureEvent(on: step, failure.message)

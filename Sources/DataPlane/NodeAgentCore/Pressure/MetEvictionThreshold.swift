@@ -6,7 +6,7 @@ struct MetEvictionThreshold: Equatable, Sendable {
   let signal: PressureSignal
   let threshold: Int64
   let available: Int64
-  let disruption: EvictionTerminationSettings
+  let terminationSettings: EvictionTerminationSettings
 
   struct EvictionCandidate {
     let uid: String
@@ -39,7 +39,7 @@ struct MetEvictionThreshold: Equatable, Sendable {
         "Container \(name) was using \(signal.quantity(used)), request is "
         + "\(signal.quantity(request)), has larger consumption of \(signal.resource). "
     }
-    return PodFailure(reason: "Evicted", message: message, disruption: disruption)
+    return PodFailure(reason: "Evicted", message: message, disruption: terminationSettings)
   }
 }
 

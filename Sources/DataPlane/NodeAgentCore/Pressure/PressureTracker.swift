@@ -57,7 +57,8 @@ struct PressureTracker: Sendable {
         graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
     metThresholds.append(
       MetEvictionThreshold(
-        signal: signal, threshold: threshold, available: resource.available, disruption: disruption)
+        signal: signal, threshold: threshold, available: resource.available,
+        terminationSettings: disruption)
     )
   }
 }

@@ -44,9 +44,11 @@ extension AgentCore {
       let failure = state.request.terminationFailure(isCritical: pod.evictionRank.isCritical)
       if state.request.preservesPods, pod.canRestart {
         guard pod.suspension == nil else { continue }
-        pods[uid]?.updateSuspension(failure.disruption, now: context.now)
+        pods[uid]?.updateSuspension(failure.terminationSettings, now: context.now)
       } else {
-        guard failure.disruption?.isStricter(than: pod.disruption) == true else { continue }
+        guard failure.terminationSettings?.isStricter(than: pod.terminationSettings) == true else {
+          continue
+        }
         pods[uid]?.evict(failure, now: context.now)
       }
       planPod(uid, &context)

@@ -67,7 +67,7 @@ struct ContainerStatusBuilder {
   func status(ofEphemeral name: String, in pod: Pod) -> PodStatus.ContainerStatus {
     var status = status(of: name, in: pod, isInitContainer: false)
     status.isReady = false
-    if pod.setup == nil {
+    if pod.ociConfiguration == nil {
       let unsupported = WaitingReason(
         .unsupported(fields: ["spec.ephemeralContainers"]), of: .process)
       status.state = .waiting(reason: unsupported.reason, message: unsupported.message)

@@ -47,7 +47,9 @@ struct PodConditions {
   }
 
   private var disruption: PodStatus.Condition? {
-    guard let failure = input.desiredState?.failure, failure.disruption != nil else { return nil }
+    guard let failure = input.desiredState?.failure, failure.terminationSettings != nil else {
+      return nil
+    }
     return PodStatus.Condition(
       type: "DisruptionTarget", isTrue: true, reason: "TerminationByKubelet",
       message: failure.message)

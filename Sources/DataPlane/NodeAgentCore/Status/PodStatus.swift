@@ -81,7 +81,7 @@ public struct PodStatus: Equatable, Sendable {
     switch input.intent {
     case .run(let pod), .stop(let pod):
       if let failure = input.desiredState?.failure, input.desiredState?.containers.isEmpty == true,
-        failure != .deadlineExceeded, failure.disruption == nil
+        failure != .deadlineExceeded, failure.terminationSettings == nil
       {
         self.init(rejectedWith: failure)
       } else {

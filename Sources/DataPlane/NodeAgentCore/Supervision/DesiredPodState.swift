@@ -42,12 +42,12 @@ public struct PodFailure: Hashable, Sendable {
   public var reason: String
   public var message: String
   /// Set if the cause is the node, not the pod.
-  public var disruption: EvictionTerminationSettings?
+  public var terminationSettings: EvictionTerminationSettings?
 
   public init(reason: String, message: String, disruption: EvictionTerminationSettings? = nil) {
     self.reason = reason
     self.message = message
-    self.disruption = disruption
+    self.terminationSettings = disruption
   }
 
   /// The kubelet's reason and message (active_deadline.go).

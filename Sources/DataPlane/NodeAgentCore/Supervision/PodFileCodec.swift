@@ -66,7 +66,7 @@ extension DesiredPodState {
     object["failure"] = failure.map {
       ["reason": .string($0.reason), "message": .string($0.message)]
     }
-    object["disruption"] = failure?.disruption.map {
+    object["disruption"] = failure?.terminationSettings.map {
       ["graceSeconds": .integer($0.graceSecondsMax), "drains": .bool($0.drains)]
     }
     return Bytes(JSONValue.object(object).text() + "\n")
@@ -91,7 +91,7 @@ extension DesiredPodState {
         reason: try reader["reason"].string(), message: try reader["message"].string())
     }
     if let reader = file.optionalMember("disruption") {
-      failure?.disruption = EvictionTerminationSettings(
+      failure?.terminationSettings = EvictionTerminationSettings(
         graceSecondsMax: try reader["graceSeconds"].readGraceSeconds(),
         drains: try reader["drains"].bool())
     }

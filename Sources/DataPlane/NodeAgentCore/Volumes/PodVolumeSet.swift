@@ -12,7 +12,7 @@ struct PodVolumeSet: Equatable, Sendable {
   private let group: UInt32?
   private let signals: [VolumeChangeSignal]
   /// The ConfigMaps and Secrets that `desiredContents` needs, without duplicates.
-  private(set) var sources: [ObjectKey] = []
+  private(set) var configSources: [ObjectKey] = []
   /// The service account tokens that `desiredContents` needs, without duplicates.
   private(set) var tokens: [PodTokenRequest] = []
   /// The NFS and CSI volumes, one for each mount point.
@@ -111,12 +111,12 @@ struct PodVolumeSet: Equatable, Sendable {
     externalMounts = try Self.mountRequests(of: volumes)
     for projection in volumes.flatMap(\.source.projections) {
       switch projection {
-      case .entries(let entries) where !sources.contains(entries.source):
-        sources.append(entries.source)
+      case .entries(let entries) where !configSources.contains(entries.source):
+        configSources.append(entries.source)
       case .token(_, let request) where !tokens.contains(request): tokens.append(request)
       case .entries, .token, .downward: break
       }
-      guard sources.count + tokens.count <= Self.countMax else {
+      guard configSources.count + tokens.count <= Self.countMax else {
         throw .invalid(
           field: "spec.volumes", expected: "at most \(Self.countMax) ConfigMaps, Secrets and tokens"
         )

@@ -10,7 +10,7 @@ public final class DNSServer {
   private let settings: DNSSettings
   private let loop: EventLoop
   private let logger: Logger
-  private let network: UpstreamSocketFactory
+  private let socketFactory: UpstreamSocketFactory
   private let metrics = DNSMetrics()
   private var core: NameServer
   private var port: DNSListener?
@@ -34,7 +34,7 @@ public final class DNSServer {
     self.settings = settings
     self.loop = loop
     self.logger = logger
-    network = try UpstreamSocketFactory(path: settings.upstreamNetwork)
+    socketFactory = try UpstreamSocketFactory(path: settings.upstreamNetwork)
     let zone = ClusterZone(
       domain: settings.domain, serverAddress: settings.address.address,
       ranges: settings.clusterRanges)
@@ -164,7 +164,8 @@ public final class DNSServer {
         .attemptEnded(attempt, .failed(reason: "the server was removed from the upstream list")))
     }
     metrics.incrementCounter(.forwarded(upstream: attempt.upstream))
-    UpstreamExchange(attempt, with: server, from: network, loop: loop).start { [self] outcome in
+    UpstreamExchange(attempt, with: server, from: socketFactory, loop: loop).start {
+      [self] outcome in
       if case .failed = outcome {
         metrics.incrementCounter(.forwardFailed(upstream: attempt.upstream))
       }

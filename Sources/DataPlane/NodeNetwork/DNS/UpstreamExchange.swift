@@ -9,7 +9,7 @@ import NodeNetworkCore
 /// until it finishes.
 final class UpstreamExchange: TCPConnectionDelegate {
   private let loop: EventLoop
-  private let network: UpstreamSocketFactory
+  private let socketFactory: UpstreamSocketFactory
   private let server: SocketAddress
   private let timeout: Duration
   private var query: UpstreamQuery
@@ -24,7 +24,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
     loop: EventLoop
   ) {
     self.loop = loop
-    self.network = network
+    self.socketFactory = network
     self.server = server
     timeout = attempt.timeout
     query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomUInt64()))
@@ -52,7 +52,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private func sendByUDP() throws(Errno) {
     if port == nil {
       port = try UDPPort(
-        network.openDatagramSocket(to: server), loop: loop, receive: handleDatagram)
+        socketFactory.openDatagramSocket(to: server), loop: loop, receive: handleDatagram)
     }
     try port?.send(query.bytes, to: server)
   }
@@ -61,7 +61,8 @@ final class UpstreamExchange: TCPConnectionDelegate {
     port?.close()
     if stream == nil {
       stream = try TCPConnection(
-        connecting: network.openStreamSocket(to: server), to: server, timeout: timeout, loop: loop,
+        connecting: socketFactory.openStreamSocket(to: server), to: server, timeout: timeout,
+        loop: loop,
         delegate: self)
     }
     stream?.write(DNSStreamFramer.frame(query.bytes))

@@ -15,7 +15,7 @@ struct HAProxyDriver: Sendable {
   private struct MergedRoutes {
     let records: [String: IngressRecord]
     let table: RouteTable
-    let faults: [String: [IngressProblem]]
+    let problems: [String: [IngressProblem]]
   }
 
   private struct RunningProcess {
@@ -23,7 +23,7 @@ struct HAProxyDriver: Sendable {
     let table: RouteTable
     var endpoints: BackendEndpoints
     /// The invalid path patterns, by `IngressRecord` name. Nil until haproxy has been asked.
-    var patternFaults: [String: [IngressProblem]]?
+    var patternProblems: [String: [IngressProblem]]?
   }
 
   init(_ haproxy: HAProxy, clusterRanges: [IPRange]) {
@@ -60,7 +60,7 @@ struct HAProxyDriver: Sendable {
   private mutating func applyRoutes(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
     -> [String: [IngressProblem]]
   {
-    var (table, faults) = (merged.table, merged.faults)
+    var (table, faults) = (merged.table, merged.problems)
     while table != running?.table {
       do {
         try reload(table, endpoints)
@@ -70,8 +70,8 @@ struct HAProxyDriver: Sendable {
         }
       }
     }
-    let invalid = try running?.patternFaults ?? findInvalidPatterns()
-    running?.patternFaults = invalid
+    let invalid = try running?.patternProblems ?? findInvalidPatterns()
+    running?.patternProblems = invalid
     return faults.merging(invalid, uniquingKeysWith: +)
   }
 
@@ -112,13 +112,13 @@ struct HAProxyDriver: Sendable {
       Set(records.values.flatMap(\.allCertificates)))
     var faults: [String: [IngressProblem]] = [:]
     let table = RouteTable(records, certificateStatuses: certificateResults, faults: &faults)
-    let result = MergedRoutes(records: records, table: table, faults: faults)
+    let result = MergedRoutes(records: records, table: table, problems: faults)
     merged = result
     return result
   }
 
   private mutating func reload(_ table: RouteTable, _ endpoints: BackendEndpoints) throws {
-    let hasIPv6 = IPStack.families.contains(.v6)
+    let hasIPv6 = IPSysctls.families.contains(.v6)
     let files = HAProxyFiles(
       table, endpoints: endpoints, hasIPv6: hasIPv6, clusterRanges: clusterRanges)
     for (name, text) in files.all { try Files.replace(haproxy.filePath(name), with: Bytes(text)) }

@@ -24,7 +24,7 @@ public final class IngressServer {
   private var backendCheckTimer: LoopTimer?
   /// The latest Ingress records, and the problems that the last successful update found in them.
   private var records: [String: IngressRecord] = [:]
-  private var faults: [String: [IngressProblem]] = [:]
+  private var problemsByRecord: [String: [IngressProblem]] = [:]
   /// The health check timer, which runs only while the node has Ingresses.
   private var checkTimer: RepeatingTimer?
   private var isProbing = false
@@ -105,7 +105,8 @@ public final class IngressServer {
   }
 
   private func checkCertificates() {
-    let problems = certificates.problems(of: records, faults: faults, at: Machine.wallTime())
+    let problems = certificates.problems(
+      of: records, faults: problemsByRecord, at: Machine.wallTime())
     ProcessProblemsFile.set(problems, of: "served certificates")
   }
 
@@ -120,7 +121,9 @@ public final class IngressServer {
 
   private func handleApplyOutcome(_ outcome: IngressCore.Event) {
     if case .failed(let reason) = outcome { report(failure: reason) } else { report(failure: nil) }
-    if case .served(let new) = outcome, exchange(&faults, with: new) != new { checkCertificates() }
+    if case .served(let new) = outcome, exchange(&problemsByRecord, with: new) != new {
+      checkCertificates()
+    }
     host.enqueue(outcome)
   }
 

@@ -16,7 +16,7 @@ final class PasswordCheckServer {
   private let onOverload: (String, IngressProblem) -> Void
   private var listener: TCPListener?
   private var worker: WorkerPool?
-  private var queue = PasswordQueue<TCPConnection>()
+  private var queue = PasswordCheckQueue<TCPConnection>()
 
   /// `onOverload` receives the name of an `IngressRecord` whose requests were refused, and why.
   init(at path: String, loop: EventLoop, onOverload: @escaping (String, IngressProblem) -> Void) {

@@ -11,7 +11,7 @@ final class TableFileWatcher {
   private let logger: Logger
   private let deliver: (NetworkChangeBatch) -> Void
   private var watch: DirectoryWatchSource?
-  private var known = DeliveredRecords()
+  private var deliveredRecords = DeliveredRecords()
   private var text: Bytes?
   private var version: Int64 = 0
 
@@ -56,7 +56,8 @@ final class TableFileWatcher {
     let records = try ServiceTableFile.records(in: text)
     let keys = try WireGuardKey.keysByNode(inTable: text)
     version += 1
-    var batch = NetworkChangeBatch(known.replaceRecords(with: records), revision: version)
+    var batch = NetworkChangeBatch(
+      deliveredRecords.replaceRecords(with: records), revision: version)
     batch.wireGuardKeys = keys
     deliver(batch)
   }

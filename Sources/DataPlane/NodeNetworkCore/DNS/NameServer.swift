@@ -11,7 +11,7 @@ public struct NameServer {
   private let clientRanges: [IPRange]
   private var cache = ResponseCache()
   private var forwarder: Forwarder
-  private var expansion: SearchDomainExpander
+  private var searchExpander: SearchDomainExpander
   private var queries = NamespaceRateLimiter(interval: .seconds(1) / queriesPerSecond, burst: 2000)
   private var reports = NamespaceRateLimiter(interval: .seconds(60), burst: 1)
 
@@ -48,7 +48,7 @@ public struct NameServer {
     self.zone = zone
     self.clientRanges = clientRanges
     forwarder = Forwarder(seed: seed)
-    expansion = SearchDomainExpander(domain: zone.domain)
+    searchExpander = SearchDomainExpander(domain: zone.domain)
   }
 
   public var cachedCount: Int { cache.count }
@@ -67,14 +67,15 @@ public struct NameServer {
         return reportRateLimitExceeded(of: client, at: now, into: &effects)
       }
       guard let request = admitQuery(bytes, from: client, into: &effects) else { return }
-      if expansion.mayApplySearchDomains(to: request.question) {
+      if searchExpander.mayApplySearchDomains(to: request.question) {
         return effects.append(.readResolver(request))
       }
       continueResolving(request, at: now, into: &effects)
     case .resolverRead(var request, let resolver):
       let (name, client) = (request.question.name, request.client.endpoint.address)
       request.searchNames =
-        expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now)[...]
+        searchExpander.remainingSearchNames(after: name, of: client, resolver: resolver, at: now)[
+          ...]
       continueResolving(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
       guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects)

@@ -40,7 +40,7 @@ public struct HAProxyFiles {
     let proxies: String = table.trustedProxies.map { "\($0)\n" }.joined()
     let generated: [(name: String, text: String)] = [
       ("cluster.list", internalRanges),
-      ("data.lua", "return \(LuaLiteral.text(of: table.scriptData))\n"), ("hosts.map", hosts),
+      ("data.lua", "return \(LuaLiteral.text(of: table.luaData))\n"), ("hosts.map", hosts),
       ("proxies.list", proxies), ("certificates.list", certificates),
       (Self.configurationName, sections.joined(separator: "\n\n") + "\n"),
     ]

@@ -119,7 +119,7 @@ public struct IngressCore: Core, Sendable {
     case .served(let faults):
       failures = 0
       finishUpdate(&effects)
-      store.report?.faults = faults
+      store.report?.problems = faults
       if faults.values.joined().contains(where: { $0.reason == .portUnavailable }) {
         scheduleUpdate(by: now + Self.portRetryInterval)
       }
@@ -141,9 +141,9 @@ public struct IngressCore: Core, Sendable {
 
   private mutating func reportOverload(_ overload: IngressProblem, for record: String, now: Instant)
   {
-    guard store.records[record] != nil, store.report?.faults[record]?.contains(overload) != true
+    guard store.records[record] != nil, store.report?.problems[record]?.contains(overload) != true
     else { return }
-    store.report?.faults[record, default: []].insert(overload, at: 0)
+    store.report?.problems[record, default: []].insert(overload, at: 0)
     // Schedule an update, whose new status report clears the overload problem.
     scheduleUpdate(by: now + Self.overloadReportDuration)
   }

@@ -13,7 +13,7 @@ struct IngressStoreSync: Sendable {
   var changedNames: Set<String> = []
   /// The status report to write. Nil if the node has no records.
   var report: IngressReport?
-  private var feed: PrefixWatcher
+  private var prefixWatcher: PrefixWatcher
   private let reportKey: Bytes
   private var writeState = WriteState.idle(written: nil)
 
@@ -26,17 +26,17 @@ struct IngressStoreSync: Sendable {
   private static let retryDelay = Duration.seconds(1)
 
   init(node: String, entropy: UInt64) {
-    feed = PrefixWatcher(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
+    prefixWatcher = PrefixWatcher(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
     reportKey = Bytes("/nodes/\(node)/actual/ingress")
   }
 
   var nextDue: Instant? {
-    guard case .backingOff(let until) = writeState else { return feed.informer.nextDue }
-    return min(until, feed.informer.nextDue ?? until)
+    guard case .backingOff(let until) = writeState else { return prefixWatcher.informer.nextDue }
+    return min(until, prefixWatcher.informer.nextDue ?? until)
   }
 
   mutating func start(_ effects: inout [IngressCore.Effect]) {
-    feed.start { effects.append(.store($0)) }
+    prefixWatcher.start { effects.append(.store($0)) }
   }
 
   mutating func handle(_ event: StoreEvent, now: Instant, _ effects: inout [IngressCore.Effect]) {
@@ -54,7 +54,7 @@ struct IngressStoreSync: Sendable {
     updateRecords(nil, now: now, &effects)
     if case .backingOff(let until) = writeState, until <= now { writeState = .idle(written: nil) }
     guard case .idle(let written) = writeState, let report, report != written else { return }
-    let call = feed.nextCallID()
+    let call = prefixWatcher.nextCallID()
     writeState = .inFlight(call, report)
     let put = PutRequest(key: reportKey, value: Bytes(JSONValue.object(report.json).text()))
     let request = TxnRequest(success: [RequestOp(request: .put(put))])
@@ -64,7 +64,7 @@ struct IngressStoreSync: Sendable {
   private mutating func updateRecords(
     _ event: StoreEvent?, now: Instant, _ effects: inout [IngressCore.Effect]
   ) {
-    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
+    switch prefixWatcher.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
       changedNames.formUnion(exchange(&records, with: [:]).keys)
       apply(values)
@@ -76,9 +76,9 @@ struct IngressStoreSync: Sendable {
 
   /// Applies the changes. A value that is not valid JSON is treated as deleted.
   private mutating func apply(_ changes: [Informer.Change]) {
-    revision = feed.informer.revision
+    revision = prefixWatcher.informer.revision
     for change in changes {
-      let name = change.key[feed.informer.prefix.count..<change.key.count].text
+      let name = change.key[prefixWatcher.informer.prefix.count..<change.key.count].text
       changedNames.insert(name)
       records[name] = try? change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
     }

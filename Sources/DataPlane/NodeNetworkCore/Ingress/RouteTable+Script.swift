@@ -3,8 +3,8 @@ import NetworkModel
 
 extension RouteTable {
   /// The content of `data.lua`, which the scripts read.
-  var scriptData: JSONValue {
-    let members = owners.sorted { $0.key < $1.key }.map {
+  var luaData: JSONValue {
+    let members = settingsByIngress.sorted { $0.key < $1.key }.map {
       JSONObject.Member(name: $0, value: luaSettingsJSON(of: $1, named: $0))
     }
     return [
@@ -23,7 +23,7 @@ extension RouteTable {
     return [
       "filters": .array(policy.filters.map(\.json)), "users": .object(JSONObject(distinct: users)),
       "auth_backend": policy.authBackend.map { .string($0.name) } ?? .null,
-      "scope": policy.scope.json, "log": .bool(policy.logsAccess),
+      "scope": policy.hostPatterns.json, "log": .bool(policy.logsAccess),
       "name": .string(name), "namespace": .string(IngressRecord.namespace(ofName: name)),
       "restricted": .bool(policy.restrictsAccess),
       "restrictions": .array(policy.filters.filter(\.restrictsAccess).map(\.json)),
@@ -41,7 +41,8 @@ extension RouteTable {
     }
     return [
       "name": .string(entry.owner), "host": .string(route.host), "key": .string(route.key),
-      "listener": route.listener.map { .string(name(of: $0)) } ?? .null, "scope": route.scope.json,
+      "listener": route.listener.map { .string(name(of: $0)) } ?? .null,
+      "scope": route.hostPatterns.json,
       "conditions": .array(route.conditions.map(\.json)),
       "filters": .array(route.filters.map(\.json)),
       "targets": .array(targets), "challenge": .bool(route.isChallenge),
@@ -57,7 +58,8 @@ extension RouteTable {
       guard counts[host] == 1, !HostPatternSet.isPattern(host),
         let backend = entry.route.targets.first?.backend,
         entry.route == IngressRoute(host: host, .prefix("/"), to: backend),
-        let owner = owners[entry.owner], owner.policy.filters.isEmpty, !owner.policy.logsAccess
+        let owner = settingsByIngress[entry.owner], owner.policy.filters.isEmpty,
+        !owner.policy.logsAccess
       else { return [] }
       return (owner.redirectsToHTTPS ? ["https"] : ["http", "https"]).map { ($0, host, backend) }
     }

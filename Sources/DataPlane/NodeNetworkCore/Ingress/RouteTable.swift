@@ -5,7 +5,7 @@ import Objects
 /// The merged Ingress records of one node. haproxy is reloaded only when this value changes.
 public struct RouteTable: Equatable, Sendable {
   let ports: IngressRecord.ListenPorts
-  private(set) var owners: [String: PerIngressSettings] = [:]
+  private(set) var settingsByIngress: [String: PerIngressSettings] = [:]
   /// The routes, in their order of precedence within a host.
   private(set) var entries: [RouteEntry] = []
   /// The nginx-style locations of the hosts that have an access-restricted or blocked rule.
@@ -63,7 +63,7 @@ public struct RouteTable: Equatable, Sendable {
     var ingressRules: [String: [RouteEntry]] = [:]
     var certificateScopes: [String: HostPatternSet] = [:]
     for (name, record) in ranked {
-      owners[name] = PerIngressSettings(
+      settingsByIngress[name] = PerIngressSettings(
         policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
       var found = record.policy.upstream.certificates.flatMap {
         addCertificate($0, certificateStatuses[$0])
@@ -81,12 +81,14 @@ public struct RouteTable: Equatable, Sendable {
       for certificate in record.certificates {
         let unclaimed = certificate.hosts.filter { certificates[$0] == nil }
         found += addCertificate(certificate, certificateStatuses[certificate])
-        for host in unclaimed { certificateScopes[host] = record.policy.scope }
+        for host in unclaimed { certificateScopes[host] = record.policy.hostPatterns }
       }
       if !found.isEmpty { faults[name] = found }
     }
     for (_, rules) in ingressRules.sorted(by: { $0.key < $1.key })
-    where rules.contains(where: { $0.isBlocked || owners[$0.owner]?.policy.restrictsAccess == true }
+    where rules.contains(where: {
+      $0.isBlocked || settingsByIngress[$0.owner]?.policy.restrictsAccess == true
+    }
     ) {
       locations += NginxLocation.locations(of: rules)
     }
@@ -117,7 +119,7 @@ public struct RouteTable: Equatable, Sendable {
     }
     let isSame =
       first.route.targets == route.targets && first.route.filters == route.filters
-      && owners[first.owner] == owners[entry.owner]
+      && settingsByIngress[first.owner] == settingsByIngress[entry.owner]
     guard route.listener != nil else { return isSame ? [] : [.alreadySetConflict(route.title)] }
     // Gateway API allows overlapping routes within a Gateway, and defines their precedence.
     entries.append(entry)
@@ -220,23 +222,25 @@ public struct RouteTable: Equatable, Sendable {
   public var backends: Set<IngressRoute.Backend> {
     Set(
       entries.flatMap(\.route.targets).compactMap(\.backend)
-        + owners.values.compactMap(\.policy.authBackend))
+        + settingsByIngress.values.compactMap(\.policy.authBackend))
   }
 
-  public func servers(of backend: IngressRoute.Backend) -> ServerList {
+  public func servers(of backend: IngressRoute.Backend) -> HAProxyServerList {
     let settings =
-      owners["\(backend.service.namespace).\(backend.owner)"]?.policy.upstream ?? .init()
-    return ServerList(
+      settingsByIngress["\(backend.service.namespace).\(backend.owner)"]?.policy.upstream ?? .init()
+    return HAProxyServerList(
       backend: backend, settings: settings,
       authorityFile: settings.authority.flatMap { backendFiles[$0] },
       clientFile: settings.client.flatMap { backendFiles[$0] })
   }
 
-  public var logsAccess: Bool { owners.values.contains(where: \.policy.logsAccess) }
+  public var logsAccess: Bool { settingsByIngress.values.contains(where: \.policy.logsAccess) }
 
-  var usesExternalAuth: Bool { owners.values.contains(where: \.policy.usesExternalAuth) }
+  var usesExternalAuth: Bool { settingsByIngress.values.contains(where: \.policy.usesExternalAuth) }
 
-  var trustedProxies: [IPRange] { Set(owners.values.flatMap(\.policy.trustedProxies)).sorted() }
+  var trustedProxies: [IPRange] {
+    Set(settingsByIngress.values.flatMap(\.policy.trustedProxies)).sorted()
+  }
 }
 
 extension IngressProblem {

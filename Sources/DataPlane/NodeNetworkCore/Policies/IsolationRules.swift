@@ -26,7 +26,7 @@ enum IsolationRules {
   private static let neighbourDiscovery: [NFTRule] = [135, 136].map { [.icmpType($0), .accept] }
 
   static func isolatedPodSet(_ direction: NetworkPolicy.Direction) -> NFTSet {
-    NFTSet("isolated-\(direction.rawValue)", key: [direction.subject])
+    NFTSet("isolated-\(direction.rawValue)", key: [direction.selectedPodField])
   }
 
   static func setsAndChains(_ policies: [PolicyRules], family: IPFamily) -> NFTTableLayout {
@@ -47,7 +47,7 @@ enum IsolationRules {
     }
     var ports: Set<NFTSet> = []
     for policy in policies {
-      layout.sets += [policy.subjects] + policy.peers.map(\.set)
+      layout.sets += [policy.selectedPods] + policy.peers.map(\.set)
       layout.sets += policy.namedPorts.filter { ports.insert($0).inserted }
       layout.chains += policy.chains
     }

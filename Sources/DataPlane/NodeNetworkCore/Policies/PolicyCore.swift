@@ -16,7 +16,7 @@ import NetworkModel
 /// process stays in effect. If the kernel has no table and the store does not respond, the disk
 /// cache is used instead of the list.
 public struct PolicyCore: Core, Sendable {
-  private var follower: PolicyWatcher
+  private var policyWatcher: PolicyWatcher
   private var writers = IPFamily.allCases.map(PolicyTableWriter.init)
   private var pods: [String: LocalPodState] = [:]
   /// The UIDs of the pods that are waiting for permission to start, in arrival order.
@@ -89,7 +89,7 @@ public struct PolicyCore: Core, Sendable {
 
   /// `nameServers` are the addresses on which this node's DNS server listens.
   public init(nameServers: [IPAddress], entropy: UInt64) {
-    follower = PolicyWatcher(entropy: entropy)
+    policyWatcher = PolicyWatcher(entropy: entropy)
     let pod = PolicyPod.syntheticCoreDNSPod(at: nameServers)
     updateEachTable { $0.setPod(pod, in: pod.namespace, from: .settings) }
   }
@@ -99,11 +99,11 @@ public struct PolicyCore: Core, Sendable {
   ) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
-    if follower.isListed { cache = nil }
+    if policyWatcher.isListed { cache = nil }
     if let listDeadline, listDeadline <= now, let bytes = cache.take() {
       restoreFromCache(bytes, &effects)
     }
-    if let entries = follower.takeCacheUpdate() {
+    if let entries = policyWatcher.takeCacheUpdate() {
       effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
     }
     if !isLoaded {
@@ -119,17 +119,17 @@ public struct PolicyCore: Core, Sendable {
       startKernelWrite(now: now, &effects)
     }
     let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDeadline
-    if let due = [follower.nextDue, timeout, commandDue].compactMap(\.self).min() {
+    if let due = [policyWatcher.nextDue, timeout, commandDue].compactMap(\.self).min() {
       effects.append(.wake(due))
     }
   }
 
-  private var isLoaded: Bool { follower.isListed || usesCache }
+  private var isLoaded: Bool { policyWatcher.isListed || usesCache }
 
   private mutating func restoreFromCache(_ bytes: Bytes, _ effects: inout [Effect]) {
     var text = "ignoring the corrupt disk cache of network policies"
     if let file = CacheFile(decoding: bytes), file.isIntact {
-      apply(follower.restore(from: file))
+      apply(policyWatcher.restore(from: file))
       usesCache = true
       text = "the store is not responding; using the disk cache of network policies"
     }
@@ -145,10 +145,10 @@ public struct PolicyCore: Core, Sendable {
       for index in writers.indices where families.contains(writers[index].table.family) {
         writers[index].invalidateKernelState()
       }
-      follower.start(&effects)
+      policyWatcher.start(&effects)
     case .cached(let bytes): (cache, hadTable) = (bytes, true)
-    case .tick: apply(follower.handle(nil, now: now, &effects))
-    case .store(let event): apply(follower.handle(event, now: now, &effects))
+    case .tick: apply(policyWatcher.handle(nil, now: now, &effects))
+    case .store(let event): apply(policyWatcher.handle(event, now: now, &effects))
     case .podUpdated(let uid, let text): updatePod(uid) { $0.text = text }
     case .addressesChanged(let uid, let addresses):
       updatePod(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }

@@ -10,12 +10,12 @@ import NetworkModel
 struct PolicyRules: Sendable {
   let policy: NetworkPolicy
   /// The set of this node's pods that the policy selects.
-  let subjects: NFTSet
+  let selectedPods: NFTSet
   private(set) var peers: [(set: NFTSet, group: PolicyPodSelector)] = []
   private(set) var namedPorts: [NFTSet] = []
   private(set) var chains: [NFTChain] = []
   /// Distinguishes the policies of a namespace that have the same `shortName`.
-  let variant: Int
+  let nameSuffix: Int
   private let stem: String
   private let family: IPFamily
 
@@ -31,10 +31,10 @@ struct PolicyRules: Sendable {
   }
 
   init(_ policy: NetworkPolicy, family: IPFamily, variant: Int = 0) {
-    (self.policy, self.family, self.variant) = (policy, family, variant)
+    (self.policy, self.family, self.nameSuffix) = (policy, family, variant)
     stem =
       "np/\(policy.namespace)/\(Self.shortName(policy.name))\(variant > 0 ? "_\(variant)" : "")"
-    subjects = NFTSet("\(stem)/pods", key: [.destinationAddress])
+    selectedPods = NFTSet("\(stem)/pods", key: [.destinationAddress])
     for direction in NetworkPolicy.Direction.allCases {
       guard let rules = policy.rules(direction), !rules.isEmpty else { continue }
       let chain = "\(stem)/\(direction.rawValue)"
@@ -47,7 +47,10 @@ struct PolicyRules: Sendable {
   /// policy allows nothing in this direction.
   func jumpToPolicyChainRule(_ direction: NetworkPolicy.Direction) -> NFTRule? {
     guard policy.rules(direction)?.isEmpty == false else { return nil }
-    return [.isMember([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
+    return [
+      .isMember([direction.selectedPodField], in: selectedPods),
+      .jump("\(stem)/\(direction.rawValue)"),
+    ]
   }
 
   /// Returns the set of the address and port number of every pod port with this name. Policies
@@ -102,7 +105,7 @@ struct PolicyRules: Sendable {
 }
 
 extension NetworkPolicy.Direction {
-  var subject: NFTField { self == .ingress ? .destinationAddress : .sourceAddress }
+  var selectedPodField: NFTField { self == .ingress ? .destinationAddress : .sourceAddress }
 
   var peer: NFTField { self == .ingress ? .sourceAddress : .destinationAddress }
 }

@@ -63,7 +63,7 @@ struct PolicyTable: Sendable {
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
       let new = policy.map {
-        PolicyRules($0, family: family, variant: old?.variant ?? unusedNameSuffix(for: $0))
+        PolicyRules($0, family: family, variant: old?.nameSuffix ?? unusedNameSuffix(for: $0))
       }
       for case (.agent, let pod) in pods[namespace] ?? [:] {
         if let old { adjustSelectedPodCounts(-1, pod, of: old) }
@@ -81,7 +81,7 @@ struct PolicyTable: Sendable {
     let colliding = (policies[policy.namespace] ?? [:]).filter {
       PolicyRules.shortName($0.key) == name
     }
-    return colliding.values.map { $0.variant + 1 }.max() ?? 0
+    return colliding.values.map { $0.nameSuffix + 1 }.max() ?? 0
   }
 
   mutating func setPod(_ pod: PolicyPod?, in namespace: String, from source: PodSource) {
@@ -113,17 +113,23 @@ struct PolicyTable: Sendable {
   // MARK: - Counting
 
   private mutating func updateActivePolicies() {
-    let desired = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
-      .sorted { $0.subjects.name < $1.subjects.name }
-    let old = Dictionary(activePolicies.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
-    let unchanged = Set(desired.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
+    let desired = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.selectedPods) }
+      .sorted { $0.selectedPods.name < $1.selectedPods.name }
+    let old = Dictionary(activePolicies.map { ($0.selectedPods.name, $0.policy) }) { first, _ in
+      first
+    }
+    let unchanged = Set(
+      desired.filter { old[$0.selectedPods.name] == $0.policy }.map(\.selectedPods.name))
     let ports = Set(desired.flatMap(\.namedPorts))
     let changes = [
       (
-        -1, activePolicies.filter { !unchanged.contains($0.subjects.name) },
+        -1, activePolicies.filter { !unchanged.contains($0.selectedPods.name) },
         namedPorts.subtracting(ports)
       ),
-      (1, desired.filter { !unchanged.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
+      (
+        1, desired.filter { !unchanged.contains($0.selectedPods.name) },
+        ports.subtracting(namedPorts)
+      ),
     ]
     for (delta, policies, ports) in changes where !policies.isEmpty {
       for pod in pods.values.flatMap(\.values) { adjustPeerCounts(delta, pod, of: policies, ports) }
@@ -135,9 +141,9 @@ struct PolicyTable: Sendable {
     _ delta: Int, _ pod: PolicyPod, of rules: PolicyRules
   ) {
     guard rules.policy.selects(pod) else { return }
-    let wasEmpty = contents.isEmpty(rules.subjects)
-    contents.adjustReferenceCounts(delta, pod.elements, in: rules.subjects)
-    if wasEmpty || contents.isEmpty(rules.subjects) { activePoliciesMayChange = true }
+    let wasEmpty = contents.isEmpty(rules.selectedPods)
+    contents.adjustReferenceCounts(delta, pod.elements, in: rules.selectedPods)
+    if wasEmpty || contents.isEmpty(rules.selectedPods) { activePoliciesMayChange = true }
     contents.adjustReferenceCounts(
       delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {

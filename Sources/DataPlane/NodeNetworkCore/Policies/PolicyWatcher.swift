@@ -7,7 +7,7 @@ import Objects
 
 /// Watches the keys under `/network/policy/`. A relist is delivered as the equivalent changes.
 struct PolicyWatcher: Sendable {
-  private var feed: PrefixWatcher
+  private var prefixWatcher: PrefixWatcher
   private var known: Set<NetworkPolicyKey> = []
   /// The policies and namespaces for the disk cache. Pods are omitted, because their addresses may
   /// belong to other pods after a reboot, and omitting them can only deny more traffic.
@@ -16,20 +16,20 @@ struct PolicyWatcher: Sendable {
   private(set) var isListed = false
 
   init(entropy: UInt64) {
-    feed = PrefixWatcher(NetworkPolicyKey.prefix, entropy: entropy)
+    prefixWatcher = PrefixWatcher(NetworkPolicyKey.prefix, entropy: entropy)
   }
 
-  var nextDue: Instant? { feed.informer.nextDue }
+  var nextDue: Instant? { prefixWatcher.informer.nextDue }
 
   mutating func start(_ effects: inout [PolicyCore.Effect]) {
-    feed.start { effects.append(.store($0)) }
+    prefixWatcher.start { effects.append(.store($0)) }
   }
 
   /// Handles a store event, or a timer tick if `event` is nil. Returns the records that changed.
   mutating func handle(
     _ event: StoreEvent?, now: Instant, _ effects: inout [PolicyCore.Effect]
   ) -> [PolicyRecord] {
-    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
+    switch prefixWatcher.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
       let previous = exchange(&known, with: [])
       let records = values.compactMap { decodeRecord(at: $0.key, $0.value?.value) }

@@ -12,7 +12,8 @@ extension TypeChecker {
     }
     switch (name, target, arguments.count) {
     case ("has", nil, 1):
-      guard case .field(let operand, let field, isOptional: false) = arguments[0].form else {
+      guard case .field(let operand, let field, isOptional: false) = arguments[0].expressionKind
+      else {
         return reportError("invalid argument to has() macro", at: arguments[0].offset)
       }
       return self.checkFieldSelection(field, of: check(operand), .presence, at: offset)
@@ -27,7 +28,9 @@ extension TypeChecker {
     let operands = syntaxNodes.map { check($0) }
     allowsMixedElements = outer
     let term = resolveOverload(name, isMember: target != nil, operands, at: offset)
-    if name == "format", case .call = term.form { checkFormat(operands, syntaxNodes, at: offset) }
+    if name == "format", case .call = term.expressionKind {
+      checkFormat(operands, syntaxNodes, at: offset)
+    }
     return specializeConstantArgument(term, syntaxNodes)
   }
 
@@ -96,8 +99,8 @@ extension TypeChecker {
   private mutating func specializeConstantArgument(_ term: TypedNode, _ syntaxNodes: [SyntaxNode])
     -> TypedNode
   {
-    guard case .call(let overloads, let operands) = term.form, overloads.count == 1,
-      let preparation = overloads[0].specializer,
+    guard case .call(let overloads, let operands) = term.expressionKind, overloads.count == 1,
+      let preparation = overloads[0].constantArgumentOptimizer,
       let constant = operands[preparation.argument].constant
     else { return term }
     do {
@@ -114,8 +117,10 @@ extension TypeChecker {
   private mutating func checkFormat(
     _ operands: [TypedNode], _ syntaxNodes: [SyntaxNode], at offset: Int
   ) {
-    guard case .string(let text)? = operands[0].constant, case .list(let items) = operands[1].form,
-      case .list(let itemSyntax) = syntaxNodes[1].form, !items.contains(where: \.isOptional)
+    guard case .string(let text)? = operands[0].constant,
+      case .list(let items) = operands[1].expressionKind,
+      case .list(let itemSyntax) = syntaxNodes[1].expressionKind,
+      !items.contains(where: \.isOptional)
     else { return }
     do {
       for (index, clause) in try FormatString(text, argumentCount: items.count).clauses.enumerated()

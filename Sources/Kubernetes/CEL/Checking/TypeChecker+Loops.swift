@@ -27,7 +27,7 @@ extension TypeChecker {
     let outer = locals
     defer { locals = outer }
     for (argument, type) in zip(arguments, types) {
-      guard case .name(let variable) = argument.form else {
+      guard case .name(let variable) = argument.expressionKind else {
         return reportError("argument must be a simple name", at: argument.offset)
       }
       guard !locals.dropFirst(outer.count).contains(where: { $0.name == variable }) else {

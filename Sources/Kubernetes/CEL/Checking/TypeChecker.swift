@@ -25,7 +25,7 @@ struct TypeChecker {
 
   mutating func check(_ syntax: SyntaxNode) -> TypedNode {
     let term: TypedNode =
-      switch syntax.form {
+      switch syntax.expressionKind {
       case .literal(let value): TypedNode(.constant(value), value.shallowType)
       case .name(let name): resolveName(name) ?? reportUndeclared(name, at: syntax.offset)
       case .field(let operand, let name, let isOptional):

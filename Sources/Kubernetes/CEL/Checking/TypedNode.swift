@@ -1,6 +1,6 @@
 /// A node of a type-checked expression, with its names resolved and its type known.
 final class TypedNode: Sendable {
-  let form: ExpressionKind
+  let expressionKind: ExpressionKind
   let type: CELType
 
   enum ExpressionKind: Sendable {
@@ -44,7 +44,7 @@ final class TypedNode: Sendable {
   }
 
   init(_ form: ExpressionKind, _ type: CELType) {
-    self.form = form
+    self.expressionKind = form
     self.type = type
   }
 
@@ -53,6 +53,6 @@ final class TypedNode: Sendable {
   static let invalid = TypedNode(.constant(.null), .dyn)
 
   var constant: Value? {
-    if case .constant(let value) = form { value } else { nil }
+    if case .constant(let value) = expressionKind { value } else { nil }
   }
 }

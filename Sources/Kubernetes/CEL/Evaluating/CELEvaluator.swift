@@ -32,7 +32,7 @@ struct CELEvaluator {
   }
 
   private mutating func computeValue(of term: TypedNode) throws(CELRuntimeError) -> Value {
-    switch term.form {
+    switch term.expressionKind {
     case .constant(let value): return value
     case .variable(let name):
       try chargeCost(EvaluationCost.lookup)
@@ -96,7 +96,7 @@ struct CELEvaluator {
     guard let overload else { throw .noOverload }
     let sizes = arguments.map(\.size)
     try chargeCost(max(1, overload.cost(sizes) + (overload.runtimeCost?(arguments) ?? 0)))
-    return try overload.body(Arguments(values: arguments))
+    return try overload.body(FunctionArguments(values: arguments))
   }
 
   private mutating func evaluateList(_ elements: [TypedNode.Element]) throws(CELRuntimeError)

@@ -61,7 +61,7 @@ struct CostEstimator {
   }
 
   private mutating func computeEstimate(_ term: TypedNode) -> Estimate {
-    switch term.form {
+    switch term.expressionKind {
     case .constant(let value): return (0, SizeBound(value.size))
     case .variable(let name): return (EvaluationCost.lookup, variables[name])
     case .local(let index): return (EvaluationCost.lookup, locals[index])

@@ -97,10 +97,12 @@ private struct CIDRValue: OpaqueValue, CustomStringConvertible {
 extension FunctionLibrary {
   mutating func addAddressFunctions() {
     let (ip, cidr) = (IPAddressValue.type, CIDRValue.type)
-    @Sendable func addressArgument(_ arguments: Arguments, _ index: Int = 0) -> IPAddressValue {
+    @Sendable func addressArgument(_ arguments: FunctionArguments, _ index: Int = 0)
+      -> IPAddressValue
+    {
       arguments.opaqueValue(index, IPAddressValue.self)
     }
-    @Sendable func cidrArgument(_ arguments: Arguments, _ index: Int = 0) -> CIDRValue {
+    @Sendable func cidrArgument(_ arguments: FunctionArguments, _ index: Int = 0) -> CIDRValue {
       arguments.opaqueValue(index, CIDRValue.self)
     }
     addParseAndTestFunctions("ip", test: "isIP", IPAddressValue.init)

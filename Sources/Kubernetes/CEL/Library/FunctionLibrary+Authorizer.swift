@@ -30,7 +30,7 @@ private protocol AuthorizerBuilderStage: Sendable {
   static var typeName: String { get }
 }
 
-private enum InitialStage: AuthorizerBuilderStage {
+private enum AuthorizerRootStage: AuthorizerBuilderStage {
   static let typeName = "kubernetes.authorization.Authorizer"
 }
 private enum PathCheckStage: AuthorizerBuilderStage {
@@ -43,13 +43,15 @@ private enum ResourceCheckStage: AuthorizerBuilderStage {
   static let typeName = "kubernetes.authorization.ResourceCheck"
 }
 
-private struct QueryBuilder<Stage: AuthorizerBuilderStage>: OpaqueValue {
+private struct AuthorizerQueryBuilder<Stage: AuthorizerBuilderStage>: OpaqueValue {
   static var typeName: String { Stage.typeName }
 
   let query: AuthorizerQuery
   let authorizer: AuthorizerQuery.Authorizer
 
-  static func == (left: QueryBuilder, right: QueryBuilder) -> Bool { left.query == right.query }
+  static func == (left: AuthorizerQueryBuilder, right: AuthorizerQueryBuilder) -> Bool {
+    left.query == right.query
+  }
 }
 
 private struct AuthorizationDecision: OpaqueValue {
@@ -59,21 +61,22 @@ private struct AuthorizationDecision: OpaqueValue {
 }
 
 extension CELType {
-  public static let authorizer = QueryBuilder<InitialStage>.type
+  public static let authorizer = AuthorizerQueryBuilder<AuthorizerRootStage>.type
   /// The type of the variable `authorizer.requestResource`.
-  public static let resourceCheck = QueryBuilder<ResourceCheckStage>.type
+  public static let resourceCheck = AuthorizerQueryBuilder<ResourceCheckStage>.type
 }
 
 extension Value {
   public static func authorizer(_ authorizer: @escaping AuthorizerQuery.Authorizer) -> Value {
-    .opaque(QueryBuilder<InitialStage>(query: AuthorizerQuery(), authorizer: authorizer))
+    .opaque(
+      AuthorizerQueryBuilder<AuthorizerRootStage>(query: AuthorizerQuery(), authorizer: authorizer))
   }
 
   /// Creates a resource check that lacks only its verb.
   public static func resourceCheck(
     _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
-    .opaque(QueryBuilder<ResourceCheckStage>(query: query, authorizer: authorizer))
+    .opaque(AuthorizerQueryBuilder<ResourceCheckStage>(query: query, authorizer: authorizer))
   }
 }
 
@@ -88,7 +91,7 @@ extension FunctionLibrary {
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizerFunctions() {
-    let (initial, resource) = (InitialStage.self, ResourceCheckStage.self)
+    let (initial, resource) = (AuthorizerRootStage.self, ResourceCheckStage.self)
     addQueryMethod(".path", from: initial, to: PathCheckStage.self) { $0.path = $1 }
     addQueryMethod(".group", from: initial, to: GroupCheckStage.self) { $0.group = $1 }
     addQueryMethod(".resource", from: GroupCheckStage.self, to: resource) { $0.resource = $1 }
@@ -101,8 +104,10 @@ extension FunctionLibrary {
     addFunction(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
       var query = AuthorizerQuery()
       query.account = .init(namespace: arguments.stringValue(1), name: arguments.stringValue(2))
-      let authorizer = arguments.opaqueValue(0, QueryBuilder<InitialStage>.self).authorizer
-      return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
+      let authorizer = arguments.opaqueValue(0, AuthorizerQueryBuilder<AuthorizerRootStage>.self)
+        .authorizer
+      return .opaque(
+        AuthorizerQueryBuilder<AuthorizerRootStage>(query: query, authorizer: authorizer))
     }
     addCheckFunction(of: PathCheckStage.self)
     addCheckFunction(of: ResourceCheckStage.self)
@@ -121,20 +126,22 @@ extension FunctionLibrary {
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
-    addFunction(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
-      let builder = arguments.opaqueValue(0, QueryBuilder<From>.self)
+    addFunction(
+      name, [AuthorizerQueryBuilder<From>.type, .string], AuthorizerQueryBuilder<To>.type
+    ) { arguments in
+      let builder = arguments.opaqueValue(0, AuthorizerQueryBuilder<From>.self)
       var query = builder.query
       change(&query, arguments.stringValue(1))
-      return .opaque(QueryBuilder<To>(query: query, authorizer: builder.authorizer))
+      return .opaque(AuthorizerQueryBuilder<To>(query: query, authorizer: builder.authorizer))
     }
   }
 
   private mutating func addCheckFunction<Stage: AuthorizerBuilderStage>(of stage: Stage.Type) {
     addFunction(
-      ".check", [QueryBuilder<Stage>.type, .string], AuthorizationDecision.type,
+      ".check", [AuthorizerQueryBuilder<Stage>.type, .string], AuthorizationDecision.type,
       cost: { _ in Self.checkCost }
     ) {
-      let builder = $0.opaqueValue(0, QueryBuilder<Stage>.self)
+      let builder = $0.opaqueValue(0, AuthorizerQueryBuilder<Stage>.self)
       var query = builder.query
       query.verb = $0.stringValue(1)
       return .opaque(AuthorizationDecision(allowReason: builder.authorizer(query)))

@@ -1,13 +1,15 @@
 import Objects
 
 /// A named format that validates a string, such as `format.dns1123Label()`.
-private struct FormatValue: OpaqueValue {
+private struct NamedFormatValue: OpaqueValue {
   static let typeName = "kubernetes.NamedFormat"
 
   let name: String
   let violations: @Sendable (String) -> [String]
 
-  static func == (left: FormatValue, right: FormatValue) -> Bool { left.name == right.name }
+  static func == (left: NamedFormatValue, right: NamedFormatValue) -> Bool {
+    left.name == right.name
+  }
 
   init(_ name: String, _ violations: @escaping @Sendable (String) -> [String]) {
     self.name = name
@@ -20,42 +22,44 @@ private struct FormatValue: OpaqueValue {
 
   /// The variant of this format for name prefixes. A prefix gets a suffix before it is used as a
   /// name, so it may end in a dash.
-  var prefix: FormatValue {
-    FormatValue(name + "Prefix") {
+  var prefix: NamedFormatValue {
+    NamedFormatValue(name + "Prefix") {
       violations($0.utf8.count > 1 && $0.hasSuffix("-") ? $0.dropLast(2) + "a" : $0)
     }
   }
 
-  static let all: [FormatValue] = {
+  static let all: [NamedFormatValue] = {
     let names = [
-      FormatValue("dns1123Label") { NameSyntax.validateDNSLabel($0) },
-      FormatValue("dns1123Subdomain") { NameSyntax.validateSubdomain($0) },
-      FormatValue("dns1035Label") { NameSyntax.validateServiceName($0) },
+      NamedFormatValue("dns1123Label") { NameSyntax.validateDNSLabel($0) },
+      NamedFormatValue("dns1123Subdomain") { NameSyntax.validateSubdomain($0) },
+      NamedFormatValue("dns1035Label") { NameSyntax.validateServiceName($0) },
     ]
     return names + names.map(\.prefix) + [
-      FormatValue("qualifiedName") { NameSyntax.validateQualifiedName($0) },
-      FormatValue("labelValue") { NameSyntax.validateLabelValue($0) },
-      FormatValue("uri") { FunctionLibrary.validationError(forURL: $0).map { [$0] } ?? [] },
-      FormatValue(.uuid, message: "does not match the UUID format"),
-      FormatValue(.byte, message: "invalid base64"), FormatValue(.date, message: "invalid date"),
-      FormatValue(.datetime, message: "invalid datetime"),
+      NamedFormatValue("qualifiedName") { NameSyntax.validateQualifiedName($0) },
+      NamedFormatValue("labelValue") { NameSyntax.validateLabelValue($0) },
+      NamedFormatValue("uri") { FunctionLibrary.validationError(forURL: $0).map { [$0] } ?? [] },
+      NamedFormatValue(.uuid, message: "does not match the UUID format"),
+      NamedFormatValue(.byte, message: "invalid base64"),
+      NamedFormatValue(.date, message: "invalid date"),
+      NamedFormatValue(.datetime, message: "invalid datetime"),
     ]
   }()
 }
 
 extension FunctionLibrary {
   mutating func addFormatFunctions() {
-    for format in FormatValue.all {
-      addFunction("format.\(format.name)", [], FormatValue.type) { _ in .opaque(format) }
+    for format in NamedFormatValue.all {
+      addFunction("format.\(format.name)", [], NamedFormatValue.type) { _ in .opaque(format) }
     }
-    addFunction("format.named", [.string], .optional(FormatValue.type)) { arguments in
-      .optional(FormatValue.all.first { $0.name == arguments.stringValue(0) }.map { .opaque($0) })
+    addFunction("format.named", [.string], .optional(NamedFormatValue.type)) { arguments in
+      .optional(
+        NamedFormatValue.all.first { $0.name == arguments.stringValue(0) }.map { .opaque($0) })
     }
     addFunction(
-      ".validate", [FormatValue.type, .string], .optional(.list(.string)),
+      ".validate", [NamedFormatValue.type, .string], .optional(.list(.string)),
       cost: { EvaluationCost.ofTraversal(over: $0[1]) }
     ) { arguments in
-      let violations = arguments.opaqueValue(0, FormatValue.self).violations(
+      let violations = arguments.opaqueValue(0, NamedFormatValue.self).violations(
         arguments.stringValue(1))
       return .optional(violations.isEmpty ? nil : Value(violations.map { Value($0) }))
     }

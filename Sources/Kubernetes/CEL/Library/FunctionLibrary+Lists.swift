@@ -14,7 +14,7 @@ extension FunctionLibrary {
         var sum = zero
         for item in arguments.listItems(0) {
           guard type.matchesValue(item) else { throw .noOverload }
-          sum = try plus(Arguments(values: [sum, item]))
+          sum = try plus(FunctionArguments(values: [sum, item]))
         }
         return sum
       }
@@ -104,9 +104,13 @@ extension FunctionLibrary {
     addFunction("@sortPairs", [.list(.list(.dyn))], .list(.dyn), cost: quadraticCost) {
       arguments throws(CELRuntimeError) in
       try Self.sortedByKey(
-        arguments.listItems(0).map { Arguments(values: [$0]).listItems(0) }.map { ($0[0], $0[1]) })
+        arguments.listItems(0).map { FunctionArguments(values: [$0]).listItems(0) }.map {
+          ($0[0], $0[1])
+        })
     }
-    let rangeCost: Overload.ValueCost = { max(0, Double(Arguments(values: $0).intValue(0))) }
+    let rangeCost: Overload.ValueCost = {
+      max(0, Double(FunctionArguments(values: $0).intValue(0)))
+    }
     addFunction("lists.range", [.int], .list(.int), runtimeCost: rangeCost) {
       Value((0..<max(0, $0.intValue(0))).map(Value.int))
     }

@@ -22,7 +22,7 @@ extension FunctionLibrary {
   /// Adds a function that takes a string and a pattern. A constant pattern is compiled only once.
   private mutating func addRegexFunction(
     _ name: String, extraParameters: [CELType] = [], _ result: CELType,
-    _ search: @escaping @Sendable (Pattern, Arguments) -> Value
+    _ search: @escaping @Sendable (Pattern, FunctionArguments) -> Value
   ) {
     let compile: @Sendable (Value) throws(CELRuntimeError) -> Pattern = {
       text throws(CELRuntimeError) in

@@ -29,7 +29,9 @@ extension CELType {
 extension FunctionLibrary {
   mutating func addQuantityFunctions() {
     let type = QuantityValue.type
-    @Sendable func quantityArgument(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
+    @Sendable func quantityArgument(_ arguments: FunctionArguments, _ index: Int = 0)
+      -> QuantityValue
+    {
       arguments.opaqueValue(index, QuantityValue.self)
     }
     addFunction("isQuantity", [.string], .bool, cost: Self.traversalCost) {

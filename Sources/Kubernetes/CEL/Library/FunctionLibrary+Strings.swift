@@ -48,7 +48,7 @@ extension FunctionLibrary {
 
   private mutating func addIndexFunctions() {
     /// Converts an argument that is an index in Unicode scalars to a byte offset.
-    @Sendable func byteOffset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
+    @Sendable func byteOffset(_ index: Int, _ arguments: FunctionArguments, _ offsets: [Int])
       throws(CELRuntimeError) -> Int
     {
       let position = arguments.intValue(index)

@@ -4,11 +4,11 @@ import Base
 extension FunctionLibrary {
   mutating func addSemverFunctions() {
     let type = SemanticVersion.type
-    @Sendable func parseVersion(_ arguments: Arguments) -> SemanticVersion? {
+    @Sendable func parseVersion(_ arguments: FunctionArguments) -> SemanticVersion? {
       let normalizes = arguments.values.count > 1 && arguments[1].equals(.bool(true))
       return SemanticVersion(arguments.stringValue(0), normalizing: normalizes)
     }
-    @Sendable func compareVersions(_ arguments: Arguments) -> Int64 {
+    @Sendable func compareVersions(_ arguments: FunctionArguments) -> Int64 {
       let versions = (0...1).map { arguments.opaqueValue($0, SemanticVersion.self) }
       return versions[0] == versions[1] ? 0 : versions[0] < versions[1] ? -1 : 1
     }

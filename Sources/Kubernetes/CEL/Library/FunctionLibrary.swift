@@ -44,7 +44,8 @@ public struct FunctionLibrary: Sendable {
   ) {
     let overload = Overload(
       parameters: parameters, result: result, isMember: name.hasPrefix(bytes: "."), cost: cost,
-      runtimeCost: runtimeCost, resultSize: resultSize, specializer: specializer, body: body)
+      runtimeCost: runtimeCost, resultSize: resultSize, constantArgumentOptimizer: specializer,
+      body: body)
     overloads[String(name.dropFirst(overload.isMember ? 1 : 0)), default: []].append(overload)
     if case .opaque(let type) = overload.result { opaqueTypes.insert(type) }
   }
@@ -76,7 +77,7 @@ public struct FunctionLibrary: Sendable {
 
 /// One signature of a function, with its implementation and its cost.
 struct Overload: Sendable {
-  typealias Body = @Sendable (Arguments) throws(CELRuntimeError) -> Value
+  typealias Body = @Sendable (FunctionArguments) throws(CELRuntimeError) -> Value
   /// A function of the sizes of the arguments, or of their upper bounds.
   typealias SizeFunction = @Sendable ([Double]) -> Double
   /// A cost as a function of the argument values.
@@ -89,7 +90,7 @@ struct Overload: Sendable {
   /// An additional cost that depends on the argument values, and so is not part of the estimate.
   var runtimeCost: ValueCost?
   var resultSize = ResultSize.unknown
-  var specializer: ConstantArgumentOptimizer?
+  var constantArgumentOptimizer: ConstantArgumentOptimizer?
   var body: Body
 
   enum ResultSize: Sendable {
@@ -134,7 +135,7 @@ extension CELType {
 
 /// The arguments of a call. They match the overload's parameters, so the typed accessors do not
 /// fail.
-struct Arguments {
+struct FunctionArguments {
   let values: [Value]
 
   subscript(index: Int) -> Value { values[index] }

@@ -1,7 +1,7 @@
 /// A node of an expression's syntax tree, before name resolution. Operators are calls: `a + b`
 /// calls `_+_`.
 final class SyntaxNode {
-  let form: ExpressionKind
+  let expressionKind: ExpressionKind
   /// The position at which errors are reported: the operator, a call's bracket, or the first
   /// character.
   let offset: Int
@@ -27,7 +27,7 @@ final class SyntaxNode {
   }
 
   init(_ form: ExpressionKind, at offset: Int) {
-    self.form = form
+    self.expressionKind = form
     self.offset = offset
     let parts: [SyntaxNode] =
       switch form {
@@ -42,7 +42,7 @@ final class SyntaxNode {
 
   /// The qualified name, or nil if the node is not a name or a dot-separated sequence of names.
   var dottedName: String? {
-    switch form {
+    switch expressionKind {
     case .name(let name): name
     case .field(let operand, let field, isOptional: false):
       operand.dottedName.map { $0 + "." + field }

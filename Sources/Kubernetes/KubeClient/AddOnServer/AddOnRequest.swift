@@ -26,7 +26,7 @@ public final class AddOnRequest {
   }
 
   public func respond(_ status: StatusCode, _ fields: HeaderFields = [:], body: Bytes = Bytes()) {
-    owner.removeCall(stream)
+    owner.removeRequest(stream)
     owner.server?.respond(status, fields, body: body, on: stream)
   }
 
@@ -50,7 +50,7 @@ public final class AddOnRequest {
   }
 
   public func endResponse() {
-    owner.removeCall(stream)
+    owner.removeRequest(stream)
     owner.server?.sendBody(Bytes(), isLast: true, on: stream)
   }
 }

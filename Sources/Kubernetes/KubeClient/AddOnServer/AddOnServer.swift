@@ -23,7 +23,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   private let service: any AddOnService
   private let tokens: TokenReviewer
   private let loop: EventLoop
-  private var calls: [HTTPStreamID: AddOnRequest] = [:]
+  private var requests: [HTTPStreamID: AddOnRequest] = [:]
 
   struct ListenFailure: Error, CustomStringConvertible {
     let address: SocketAddress
@@ -58,7 +58,7 @@ public final class AddOnServer: PlainHTTPDelegate {
 
   public func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let call = AddOnRequest(request, on: stream, owner: self)
-    calls[stream] = call
+    requests[stream] = call
     authorize(call) { [service] result in
       switch result {
       case .success(let user):
@@ -76,11 +76,11 @@ public final class AddOnServer: PlainHTTPDelegate {
 
   public func requestClosed(on stream: HTTPStreamID) {
     // The service may be in the middle of a `send`, so notify it in a later loop iteration.
-    guard let onClose = calls.removeValue(forKey: stream)?.onClose.take() else { return }
+    guard let onClose = requests.removeValue(forKey: stream)?.onClose.take() else { return }
     loop.schedule(after: .zero, onClose)
   }
 
-  func removeCall(_ stream: HTTPStreamID) { calls.removeValue(forKey: stream)?.onClose = nil }
+  func removeRequest(_ stream: HTTPStreamID) { requests.removeValue(forKey: stream)?.onClose = nil }
 
   func abort(_ stream: HTTPStreamID) {
     requestClosed(on: stream)
@@ -91,7 +91,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   /// stays open if the API server does not respond.
   func scheduleReauthorization(_ stream: HTTPStreamID) {
     loop.schedule(after: TokenReviewer.cacheTTL) { [self] in
-      guard let call = calls[stream] else { return }
+      guard let call = requests[stream] else { return }
       authorize(call) { [self] result in
         if case .failure(let failure) = result, failure.status != nil { return abort(stream) }
         scheduleReauthorization(stream)
@@ -106,7 +106,7 @@ public final class AddOnServer: PlainHTTPDelegate {
     let permissions = service.requiredPermissions(for: call.request)
     guard !permissions.isEmpty else { return completion(.success("")) }
     tokens.authorize(call.request.fields, for: permissions) { [self, stream = call.stream] result in
-      if calls[stream] != nil { completion(result) }
+      if requests[stream] != nil { completion(result) }
     }
   }
 

@@ -10,7 +10,7 @@ public struct IngressPolicy: Hashable, Sendable {
   public var authBackend: IngressRoute.Backend?
   public var upstream = UpstreamSettings()
   /// The host names that the Ingress may use: those that are not reserved for other namespaces.
-  public var scope = HostPatternSet()
+  public var hostPatterns = HostPatternSet()
   public var logsAccess = false
   /// The load balancers whose connections begin with a PROXY protocol header.
   public var trustedProxies: [IPRange] = []
@@ -45,7 +45,7 @@ public struct IngressPolicy: Hashable, Sendable {
     upstream.connectSeconds = json["connectSeconds"]?.int64.flatMap { UInt16(exactly: $0) }
     upstream.authority = json["authority"].map(IngressRecord.Certificate.init)
     upstream.client = json["client"].map(IngressRecord.Certificate.init)
-    scope = HostPatternSet(json["scope"])
+    hostPatterns = HostPatternSet(json["scope"])
     logsAccess = json["log"] == true
     trustedProxies = json.arrayMember("proxies").compactMap(\.string).flatMap(\.ranges)
   }
@@ -60,7 +60,7 @@ public struct IngressPolicy: Hashable, Sendable {
     (json["sticky"], json["limitsBody"]) = (.bool(upstream.isSticky), .bool(upstream.limitsBody))
     json["connectSeconds"] = upstream.connectSeconds.map { .number(JSONNumber(Int64($0))) }
     (json["authority"], json["client"]) = (upstream.authority?.json, upstream.client?.json)
-    json["scope"] = scope.json
+    json["scope"] = hostPatterns.json
     json["log"] = .bool(logsAccess)
     json["proxies"] = .array(trustedProxies.map { .string("\($0)") })
     return .object(json)

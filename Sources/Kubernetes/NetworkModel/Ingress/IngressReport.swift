@@ -9,14 +9,14 @@ public struct IngressReport: Equatable, Sendable {
   /// The reason that haproxy is not serving the records, or nil if it is.
   public var failure: String?
   /// The problems that caused parts of an `IngressRecord` to be skipped, by record name.
-  public var faults: [String: [IngressProblem]] = [:]
+  public var problems: [String: [IngressProblem]] = [:]
 
   /// Whether the node understands filters and Gateway routes. Earlier releases do not.
   public private(set) var supportsFilters = true
 
   /// These limits keep a report well below the store's maximum value size.
   private static let recordsMax = 300
-  private static let faultsMax = 3
+  private static let problemsMax = 3
 
   public init(revision: Int64) {
     self.revision = revision
@@ -27,7 +27,7 @@ public struct IngressReport: Equatable, Sendable {
     failure = json["failure"]?.string
     supportsFilters = json["filters"] == true
     for member in json["faults"]?.object?.members ?? [] {
-      faults[member.name] = member.value.array?.prefix(Self.faultsMax).compactMap { pair in
+      problems[member.name] = member.value.array?.prefix(Self.problemsMax).compactMap { pair in
         let reason = pair[0]?.string.flatMap(IngressProblem.Reason.init)
         return reason.map { IngressProblem($0, pair[1]?.string ?? "") }
       }
@@ -36,9 +36,9 @@ public struct IngressReport: Equatable, Sendable {
 
   public var json: JSONObject {
     var lists = JSONObject()
-    for (name, list) in faults.sorted(by: { $0.key < $1.key }).prefix(Self.recordsMax) {
+    for (name, list) in problems.sorted(by: { $0.key < $1.key }).prefix(Self.recordsMax) {
       lists[name] = .array(
-        list.prefix(Self.faultsMax).map { [.string($0.reason.rawValue), .string($0.message)] })
+        list.prefix(Self.problemsMax).map { [.string($0.reason.rawValue), .string($0.message)] })
     }
     var json = JSONObject()
     json["revision"] = .number(JSONNumber(revision))

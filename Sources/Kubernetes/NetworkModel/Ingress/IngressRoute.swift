@@ -17,7 +17,7 @@ public struct IngressRoute: Hashable, Sendable {
   /// The filters that run after those of the record's policy.
   public var filters: [RouteFilter] = []
   /// The hosts that the route serves. It excludes those of the Gateway's more specific listeners.
-  public var scope = HostPatternSet()
+  public var hostPatterns = HostPatternSet()
   /// The Gateway, as `namespace/name`, or an empty string.
   public var gateway = ""
   /// Whether ingress-nginx would match the prefix as a string, instead of by path segments.
@@ -123,7 +123,7 @@ public struct IngressRoute: Hashable, Sendable {
     }
     conditions = json.arrayMember("conditions").map(RouteCondition.init)
     filters = json.arrayMember("filters").map(RouteFilter.init)
-    scope = HostPatternSet(json["scope"])
+    hostPatterns = HostPatternSet(json["scope"])
     gateway = json["gateway"]?.string ?? ""
     (isStringPrefix, blocksHost) = (json["stringPrefix"] == true, json["blocksHost"] == true)
     isLiteralAmongPatterns = json["amongPatterns"] == true
@@ -153,7 +153,7 @@ public struct IngressRoute: Hashable, Sendable {
     json["listener"] = listener.map { .string("\($0)") }
     if !conditions.isEmpty { json["conditions"] = .array(conditions.map(\.json)) }
     if !filters.isEmpty { json["filters"] = .array(filters.map(\.json)) }
-    if !scope.entries.isEmpty { json["scope"] = scope.json }
+    if !hostPatterns.entries.isEmpty { json["scope"] = hostPatterns.json }
     if !gateway.isEmpty { json["gateway"] = .string(gateway) }
     if isStringPrefix { json["stringPrefix"] = true }
     if isLiteralAmongPatterns { json["amongPatterns"] = true }

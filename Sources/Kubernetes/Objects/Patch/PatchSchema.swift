@@ -10,7 +10,7 @@ enum PatchSchema {
 
   struct MemberSchema {
     /// The schema of the member if it is an object, or of each element if it is a list.
-    let shape: PatchSchema
+    let patchSchema: PatchSchema
     var strategy = FieldSchema.PatchStrategy()
     var mergeKey: String?
 
@@ -18,7 +18,7 @@ enum PatchSchema {
   }
 
   init(_ type: TypeSchema?) {
-    self = if let type, type.form == .fields { .type(type) } else { .unknown }
+    self = if let type, type.jsonForm == .fields { .type(type) } else { .unknown }
   }
 
   private init(_ type: FieldType) {
@@ -31,12 +31,12 @@ enum PatchSchema {
   }
 
   func memberSchema(_ name: String) -> MemberSchema {
-    if case .map(let element) = self { return MemberSchema(shape: PatchSchema(element)) }
+    if case .map(let element) = self { return MemberSchema(patchSchema: PatchSchema(element)) }
     guard case .type(let type) = self, let field = type.field(name) else {
-      return MemberSchema(shape: .unknown)
+      return MemberSchema(patchSchema: .unknown)
     }
     return MemberSchema(
-      shape: PatchSchema(field.type), strategy: field.patch, mergeKey: field.mergeKey)
+      patchSchema: PatchSchema(field.type), strategy: field.patch, mergeKey: field.mergeKey)
   }
 }
 

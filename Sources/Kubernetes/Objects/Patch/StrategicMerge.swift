@@ -68,9 +68,9 @@ public enum StrategicMerge {
       if old == nil, patch[PatchDirective.patch] == "delete" { return nil }
       let isMerged = !field.strategy.replaces
       return .object(
-        try merge(patch, into: isMerged ? old ?? JSONObject() : JSONObject(), field.shape))
+        try merge(patch, into: isMerged ? old ?? JSONObject() : JSONObject(), field.patchSchema))
     case .array(let patch):
-      guard field.mergesList else { return .array(try replacementList(patch, field.shape)) }
+      guard field.mergesList else { return .array(try replacementList(patch, field.patchSchema)) }
       let list = ListMerger(name: member.name, field: field)
       return .array(try list.merge(patch, into: target?.array ?? [], order: order))
     }
@@ -172,7 +172,7 @@ public enum StrategicMerge {
         return try changes.map { change throws(StrategicMergeError) in
           let object = change.object ?? JSONObject()
           guard object[key] != nil else { throw .noMergeKey(key, in: object) }
-          return .object(try StrategicMerge.merge(object, into: JSONObject(), field.shape))
+          return .object(try StrategicMerge.merge(object, into: JSONObject(), field.patchSchema))
         }
       }
       var merged = target
@@ -191,10 +191,11 @@ public enum StrategicMerge {
             throw .repeatedMergeKey(name)
           }
           let old = merged[position].object ?? JSONObject()
-          merged[position] = .object(try StrategicMerge.merge(object, into: old, field.shape))
+          merged[position] = .object(try StrategicMerge.merge(object, into: old, field.patchSchema))
         } else {
           positions[value] = merged.count
-          merged.append(.object(try StrategicMerge.merge(object, into: JSONObject(), field.shape)))
+          merged.append(
+            .object(try StrategicMerge.merge(object, into: JSONObject(), field.patchSchema)))
         }
       }
       return merged

@@ -29,7 +29,7 @@ public enum ThreeWayMerge {
       switch (member.value, live) {
       case (.object(let desired), .object(let live)) where !field.strategy.replaces:
         let inner = computePatch(
-          before?.object ?? JSONObject(), desired, live, field.shape,
+          before?.object ?? JSONObject(), desired, live, field.patchSchema,
           retainsKeys: field.strategy.retainsKeys)
         if !inner.isEmpty { patch[member.name] = .object(inner) }
       case (.array(let desired), .array(let live)) where field.mergesList:
@@ -113,7 +113,7 @@ public enum ThreeWayMerge {
           continue
         }
         var inner = computePatch(
-          before[value] ?? JSONObject(), object, live, field.shape,
+          before[value] ?? JSONObject(), object, live, field.patchSchema,
           retainsKeys: field.strategy.retainsKeys)
         guard !inner.isEmpty else { continue }
         inner[key] = value
@@ -152,7 +152,8 @@ public enum ThreeWayMerge {
             return false
           }
           return desired[key] == live[key]
-            && computePatch(JSONObject(), desired, live, field.shape, retainsKeys: false).isEmpty
+            && computePatch(JSONObject(), desired, live, field.patchSchema, retainsKeys: false)
+              .isEmpty
         }
       guard !isSame else { return }
       let replacement: JSONValue = [PatchDirective.patch: "replace"]

@@ -6,7 +6,7 @@ import Protobuf
 struct MessageDecoder {
   /// The number of enclosing messages.
   let depth: Int
-  let budget: ValueBudget
+  let budget: DecodedValueBudget
 
   private var inner: MessageDecoder { MessageDecoder(depth: depth + 1, budget: budget) }
 
@@ -112,7 +112,7 @@ struct MessageDecoder {
       return JSONNumber(number).map(JSONValue.number) ?? .null
     case .boolean: return .bool(try reader.readBool(tag))
     case .any:
-      return try SpecialTypeCodec.decodeEmbeddedValue(try reader.readBytes(tag), inside: self)
+      return try CustomJSONTypeCodec.decodeEmbeddedValue(try reader.readBytes(tag), inside: self)
     case .object(let name):
       let bytes = try reader.readBytes(tag)
       guard let type = Schema.kubernetes.type(name) else { return .null }
@@ -127,8 +127,8 @@ struct MessageDecoder {
   private func decodeMessage(
     _ bytes: Bytes, _ type: TypeSchema, _ tag: ProtobufField
   ) throws(ProtobufError) -> JSONValue {
-    guard type.form == .fields else {
-      return try SpecialTypeCodec.decode(bytes, type.form, inside: self)
+    guard type.jsonForm == .fields else {
+      return try CustomJSONTypeCodec.decode(bytes, type.jsonForm, inside: self)
     }
     do throws(ProtobufObjectError) { return .object(try inner.decodeObject(bytes, type)) } catch {
       switch error {
@@ -162,7 +162,7 @@ struct MessageDecoder {
   /// Returns the JSON value for a field that is missing from the message, or nil if JSON omits it.
   private func valueForMissingField(_ field: FieldSchema) throws(ProtobufObjectError) -> JSONValue?
   {
-    switch field.wire {
+    switch field.protobufLocation {
     case .envelope, .none, .nested: return .none
     case .number: break
     }
@@ -172,7 +172,7 @@ struct MessageDecoder {
       return isIncluded ? zeroValue(field.type) : Optional.none
     }
     guard let type = Schema.kubernetes.type(name) else { return .none }
-    switch type.form {
+    switch type.jsonForm {
     case .fields: return .object(try inner.decodeObject(Bytes(), type))
     case .quantity: return isIncluded ? "0" : Optional.none
     case .intOrString: return isIncluded ? 0 : Optional.none
@@ -194,7 +194,7 @@ struct MessageDecoder {
 
 /// Limits the number of values decoded from one body, because two bytes can expand to an object
 /// with many empty fields.
-final class ValueBudget {
+final class DecodedValueBudget {
   /// The limit on message fields, including empty ones. It is several times what a real 3 MiB body
   /// has.
   static let valuesMax = 2_000_000

@@ -12,8 +12,8 @@ struct MessageEncoder {
   ) throws(ProtobufObjectError) -> Bytes {
     // Use the same depth limit as for JSON, because every stored object must have a protobuf form.
     guard depth <= JSONOptions().depthMax else { throw .tooDeep }
-    guard type.form == .fields else {
-      guard let bytes = try SpecialTypeCodec.encode(value, type.form, inside: self) else {
+    guard type.jsonForm == .fields else {
+      guard let bytes = try CustomJSONTypeCodec.encode(value, type.jsonForm, inside: self) else {
         throw .badValue(field: path)
       }
       return bytes

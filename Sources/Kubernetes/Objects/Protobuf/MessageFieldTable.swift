@@ -15,7 +15,7 @@ struct MessageFieldTable: Sendable {
 
   init(of type: TypeSchema) {
     for field in type.fields {
-      switch field.wire {
+      switch field.protobufLocation {
       case .number(let number): slots[UInt32(number)] = .field(field)
       case .nested(let numbers): add(field, at: numbers[...])
       case .envelope, .none: break

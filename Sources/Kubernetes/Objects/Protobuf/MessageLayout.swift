@@ -49,7 +49,7 @@ final class MessageLayout: Sendable {
       case .boolean: self = .boolean
       case .object(let name):
         let index = Schema.kubernetes.typeIndex(name)
-        switch (index, index.map { Schema.kubernetes.types[$0].form }) {
+        switch (index, index.map { Schema.kubernetes.types[$0].jsonForm }) {
         case (let index?, .fields): self = .message(typeIndex: index)
         case (_, .quantity): self = .quantity
         case (_, .any), (_, .anyObject): self = .embeddedJSON

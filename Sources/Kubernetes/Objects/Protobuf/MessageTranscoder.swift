@@ -8,7 +8,7 @@ import Protobuf
 /// converted in the order of the text, and their output is then sorted by field number.
 struct MessageTranscoder {
   /// The text has white space, an unusual member name or an invalid value, or is nested deeply.
-  private struct UnsupportedText: Error {}
+  private struct UnsupportedJSONError: Error {}
 
   /// The output for one member of an open object.
   private struct EncodedMember {
@@ -47,7 +47,7 @@ struct MessageTranscoder {
 
   // MARK: - Objects
 
-  private mutating func writeFields(_ layout: MessageLayout) throws(UnsupportedText) {
+  private mutating func writeFields(_ layout: MessageLayout) throws(UnsupportedJSONError) {
     let (first, start) = (members.count, output.count)
     var (previous, isInOrder) = (-1, true)
     var hasMore = try consumeOpening("{", "}")
@@ -72,7 +72,7 @@ struct MessageTranscoder {
     members.removeLast(members.count - first)
   }
 
-  private mutating func writeField(_ field: MessageLayout.Field) throws(UnsupportedText) {
+  private mutating func writeField(_ field: MessageLayout.Field) throws(UnsupportedJSONError) {
     switch field.repetition {
     case .single: try writeElement(of: field, number: field.number)
     case .list:
@@ -89,7 +89,7 @@ struct MessageTranscoder {
     }
   }
 
-  private mutating func writeMap(_ field: MessageLayout.Field) throws(UnsupportedText) {
+  private mutating func writeMap(_ field: MessageLayout.Field) throws(UnsupportedJSONError) {
     let (first, start, bytes) = (members.count, output.count, bytes)
     var isInOrder = true
     var hasMore = try consumeOpening("{", "}")
@@ -145,7 +145,7 @@ struct MessageTranscoder {
   // MARK: - Values
 
   private mutating func writeElement(of field: MessageLayout.Field, number: UInt32)
-    throws(UnsupportedText)
+    throws(UnsupportedJSONError)
   {
     switch field.element {
     case .string:
@@ -162,7 +162,7 @@ struct MessageTranscoder {
     case .embeddedJSON:
       if let json = consumeValueInGoForm() { return writeWrapped(json, field: number) }
     case .message(let typeIndex):
-      guard depth < Self.depthMax else { throw UnsupportedText() }
+      guard depth < Self.depthMax else { throw UnsupportedJSONError() }
       let message = output.beginMessage(field: number)
       depth += 1
       try writeFields(layouts[typeIndex])
@@ -184,10 +184,10 @@ struct MessageTranscoder {
 
   private mutating func parseAndWriteValue(
     _ write: (MessageEncoder, JSONValue, inout ByteBuffer) throws(ProtobufObjectError) -> Void
-  ) throws(UnsupportedText) {
+  ) throws(UnsupportedJSONError) {
     guard let value = try? JSONValue(parsing: try consumeValue()),
       (try? write(MessageEncoder(depth: depth), value, &output)) != nil
-    else { throw UnsupportedText() }
+    else { throw UnsupportedJSONError() }
   }
 
   // MARK: - Text
@@ -204,26 +204,27 @@ struct MessageTranscoder {
 
   /// Consumes the start of an object or a list. Returns false if it is empty.
   private mutating func consumeOpening(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar)
-    throws(UnsupportedText) -> Bool
+    throws(UnsupportedJSONError) -> Bool
   {
-    guard consume(opening) else { throw UnsupportedText() }
+    guard consume(opening) else { throw UnsupportedJSONError() }
     return !consume(closing)
   }
 
   /// Returns true after a comma, and false after the closing bracket.
-  private mutating func consumeSeparator(or closing: Unicode.Scalar) throws(UnsupportedText) -> Bool
+  private mutating func consumeSeparator(or closing: Unicode.Scalar) throws(UnsupportedJSONError)
+    -> Bool
   {
     if consume(",") { return true }
-    guard consume(closing) else { throw UnsupportedText() }
+    guard consume(closing) else { throw UnsupportedJSONError() }
     return false
   }
 
   /// Consumes a member name. Only unescaped ASCII is supported, so that names sort by raw bytes.
-  private mutating func consumeMemberName() throws(UnsupportedText) -> Range<Int> {
-    guard consume("\"") else { throw UnsupportedText() }
+  private mutating func consumeMemberName() throws(UnsupportedJSONError) -> Range<Int> {
+    guard consume("\"") else { throw UnsupportedJSONError() }
     let name = position..<text.endOfUnescapedASCII(from: position)
     position = name.upperBound
-    guard consume("\""), consume(":") else { throw UnsupportedText() }
+    guard consume("\""), consume(":") else { throw UnsupportedJSONError() }
     return name
   }
 
@@ -268,9 +269,9 @@ struct MessageTranscoder {
     return value
   }
 
-  private mutating func consumeValue() throws(UnsupportedText) -> Bytes {
+  private mutating func consumeValue() throws(UnsupportedJSONError) -> Bytes {
     guard let end = text.jsonValueEnd(from: position), end > position else {
-      throw UnsupportedText()
+      throw UnsupportedJSONError()
     }
     defer { position = end }
     return bytes[position..<end]

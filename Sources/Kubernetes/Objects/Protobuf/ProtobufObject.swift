@@ -30,18 +30,19 @@ public enum ProtobufObject {
     guard !bytes.text.hasTooManyCombiningMarks else {
       throw .badValue(field: String.combiningMarksMessage)
     }
-    return try decode(bytes, depth: 0, budget: ValueBudget())
+    return try decode(bytes, depth: 0, budget: DecodedValueBudget())
   }
 
   /// Decodes an object that is inside `depth` messages.
-  static func decode(_ bytes: Bytes, depth: Int, budget: ValueBudget) throws(ProtobufObjectError)
+  static func decode(_ bytes: Bytes, depth: Int, budget: DecodedValueBudget)
+    throws(ProtobufObjectError)
     -> JSONObject
   {
     guard bytes.hasPrefix(magic) else { throw .notEnveloped }
     let unknown = try RuntimeUnknown(bytes.dropFirst(magic.count))
     guard
       let type = Schema.kubernetes.type(apiVersion: unknown.apiVersion, kind: unknown.kind),
-      type.form == .fields, type.hasProtobuf
+      type.jsonForm == .fields, type.hasProtobuf
     else { throw .unknownKind(apiVersion: unknown.apiVersion, kind: unknown.kind) }
     let content: JSONObject
     do throws(ProtobufObjectError) {
@@ -67,7 +68,7 @@ public enum ProtobufObject {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let kind = object["kind"]?.string ?? ""
     guard let type = Schema.kubernetes.type(apiVersion: apiVersion, kind: kind),
-      type.form == .fields, type.hasProtobuf
+      type.jsonForm == .fields, type.hasProtobuf
     else { throw .unknownKind(apiVersion: apiVersion, kind: kind) }
     let raw = try MessageEncoder(depth: 0).encodeMessage(.object(object), type, at: kind)
     return wrapInEnvelope(raw, apiVersion: apiVersion, kind: kind)
@@ -80,7 +81,7 @@ public enum ProtobufObject {
       return nil
     }
     let type = Schema.kubernetes.types[index]
-    guard type.form == .fields, type.hasProtobuf else { return nil }
+    guard type.jsonForm == .fields, type.hasProtobuf else { return nil }
     if let message = MessageTranscoder.message(for: json, typeIndex: index) { return message }
     let options = JSONOptions(depthMax: .max, bytesMax: .max, duplicateMembers: .lastWins)
     return try? MessageEncoder(depth: 0).encodeMessage(

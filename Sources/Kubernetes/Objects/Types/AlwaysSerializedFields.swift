@@ -17,7 +17,7 @@ public struct AlwaysSerializedFields: Sendable {
 
   private struct NestedField: Sendable {
     let name: String
-    let shape: NestedObjectLayout
+    let layout: NestedObjectLayout
   }
 
   private let schema: Schema
@@ -35,7 +35,7 @@ public struct AlwaysSerializedFields: Sendable {
         },
         nested: type.fields.compactMap { field in
           NestedObjectLayout(field.type, typeIndices).map {
-            NestedField(name: field.name, shape: $0)
+            NestedField(name: field.name, layout: $0)
           }
         })
     }
@@ -46,13 +46,13 @@ public struct AlwaysSerializedFields: Sendable {
     while isGrowing {
       let added = fields.indices.filter { index in
         !needed.contains(index)
-          && fields[index].nested.contains { needed.contains($0.shape.typeIndex) }
+          && fields[index].nested.contains { needed.contains($0.layout.typeIndex) }
       }
       needed.formUnion(added)
       isGrowing = !added.isEmpty
     }
     for index in fields.indices {
-      fields[index].nested.removeAll { !needed.contains($0.shape.typeIndex) }
+      fields[index].nested.removeAll { !needed.contains($0.layout.typeIndex) }
     }
     self.fields = fields
   }
@@ -77,7 +77,7 @@ public struct AlwaysSerializedFields: Sendable {
     var isChanged = false
     for nestedField in fields[type].nested {
       guard let value = object[nestedField.name],
-        let completed = addingMissingFields(value, nestedField.shape)
+        let completed = addingMissingFields(value, nestedField.layout)
       else { continue }
       object[nestedField.name] = completed
       isChanged = true
@@ -107,7 +107,7 @@ public struct AlwaysSerializedFields: Sendable {
 
   /// Returns the value that Go serializes for an unset field, or nil if Go omits the field.
   private static func zeroValue(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
-    if field.wire == .envelope || field.omitsZero { return nil }
+    if field.protobufLocation == .envelope || field.omitsZero { return nil }
     var type: TypeSchema?
     if case .object(let name) = field.type { type = schema.type(name) }
     guard !field.omitsEmpty || type != nil && !field.isPointer else { return nil }
@@ -122,7 +122,7 @@ public struct AlwaysSerializedFields: Sendable {
   }
 
   private static func zeroValue(of type: TypeSchema, _ schema: Schema) -> JSONValue {
-    switch type.form {
+    switch type.jsonForm {
     case .fields:
       .object(
         JSONObject(

@@ -10,7 +10,7 @@ public struct EmptyFieldRemover: Sendable {
 
   private struct FieldRule: Sendable {
     let omitted: OmittedValue
-    let shape: NestedObjectLayout?
+    let layout: NestedObjectLayout?
   }
 
   /// The empty value that is omitted, in addition to null.
@@ -33,7 +33,7 @@ public struct EmptyFieldRemover: Sendable {
     self.schema = schema
     var typeIndices: [String: Int] = [:]
     for (position, type) in schema.types.enumerated() {
-      switch type.form {
+      switch type.jsonForm {
       case .fields: typeIndices[type.name] = position
       // These types are unions that can contain a nested schema, so treat them as a schema.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
@@ -43,7 +43,7 @@ public struct EmptyFieldRemover: Sendable {
     }
     fields = schema.types.map { type in
       type.fields.map {
-        FieldRule(omitted: OmittedValue($0), shape: NestedObjectLayout($0.type, typeIndices))
+        FieldRule(omitted: OmittedValue($0), layout: NestedObjectLayout($0.type, typeIndices))
       }
     }
   }
@@ -76,7 +76,7 @@ public struct EmptyFieldRemover: Sendable {
       let field = fields[type][index]
       if field.omitted.omits(member.value) {
         members = members ?? Array(object.members[..<position])
-      } else if let shape = field.shape, let value = withoutEmptyFields(member.value, shape) {
+      } else if let shape = field.layout, let value = withoutEmptyFields(member.value, shape) {
         members = members ?? Array(object.members[..<position])
         members?.append(JSONObject.Member(name: member.name, value: value))
       } else {

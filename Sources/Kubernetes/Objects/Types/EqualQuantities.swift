@@ -27,7 +27,7 @@ extension JSONValue {
     case (.object(let name), .object(let own), .object(let theirs)):
       return Schema.kubernetes.type(name).map { .object(own.preservingQuantityFormats(theirs, $0)) }
         ?? self
-    case (.object(let name), _, _) where Schema.kubernetes.type(name)?.form == .quantity:
+    case (.object(let name), _, _) where Schema.kubernetes.type(name)?.jsonForm == .quantity:
       guard let own = Quantity(json: self) else { return self }
       return own == Quantity(json: other) ? other : self
     case (.list(let element), .array(let own), .array(let theirs)) where own.count == theirs.count:

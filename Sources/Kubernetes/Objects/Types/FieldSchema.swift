@@ -4,7 +4,7 @@ public import JSON
 public final class FieldSchema: Sendable {
   public let name: String
   public let type: FieldType
-  public let wire: ProtobufLocation
+  public let protobufLocation: ProtobufLocation
   /// The protobuf type, if `type` does not determine it.
   public let wireType: String?
   public let isRequired: Bool
@@ -31,7 +31,7 @@ public final class FieldSchema: Sendable {
     isPointer: Bool, omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?,
     patch: PatchStrategy, mergeKey: String?, defaultValue: JSONValue?, allowed: [String]
   ) {
-    (self.name, self.type, self.wire, self.wireType) = (name, type, wire, wireType)
+    (self.name, self.type, self.protobufLocation, self.wireType) = (name, type, wire, wireType)
     (self.isRequired, self.isPointer, self.omitsEmpty) = (isRequired, isPointer, omitsEmpty)
     (self.list, self.isAtomic, self.patch, self.mergeKey) = (list, isAtomic, patch, mergeKey)
     (self.omitsZero, self.defaultValue, self.allowed) = (omitsZero, defaultValue, allowed)

@@ -57,7 +57,7 @@ public final class TypeSchema: Sendable {
   /// The kinds of this type, such as `apps/v1/Deployment`, or `*/DeleteOptions` for a kind in every
   /// group. Empty for most types.
   public let kinds: [String]
-  public let form: JSONForm
+  public let jsonForm: JSONForm
   /// Whether server-side apply treats the type as atomic (`x-kubernetes-map-type: atomic`).
   public let isAtomic: Bool
   /// Whether the type appears in the API's OpenAPI documents.
@@ -77,7 +77,7 @@ public final class TypeSchema: Sendable {
     isPublished: Bool,
     hasProtobuf: Bool, fields: [FieldSchema], embedded: [EmbeddedMessage], unions: [Union]
   ) {
-    (self.name, self.number, self.kinds, self.form) = (name, number, kinds, form)
+    (self.name, self.number, self.kinds, self.jsonForm) = (name, number, kinds, form)
     (self.isAtomic, self.isPublished, self.hasProtobuf) = (isAtomic, isPublished, hasProtobuf)
     (self.fields, self.embedded, self.unions) = (fields, embedded, unions)
     fieldNames = fields.map(\.name)

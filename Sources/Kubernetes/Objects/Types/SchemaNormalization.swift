@@ -75,7 +75,7 @@ private struct FormattedStringRewriter {
     case (.bytes, .string(let text)): return rewrittenString(.bytes, text)
     case (.object(let name), _):
       guard let type = Schema.kubernetes.type(name) else { return nil }
-      switch (type.form, value) {
+      switch (type.jsonForm, value) {
       case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
       case (.time, .string(let text)): return rewrittenString(.time, text)
       case (.microTime, .string(let text)): return rewrittenString(.microTime, text)
@@ -111,7 +111,7 @@ extension JSONValue {
     let fields = Schema.kubernetes.types.flatMap(\.fields).filter { field in
       switch field.type {
       case .object(let name), .map(.object(let name)):
-        Schema.kubernetes.type(name)?.form == .quantity
+        Schema.kubernetes.type(name)?.jsonForm == .quantity
       default: false
       }
     }

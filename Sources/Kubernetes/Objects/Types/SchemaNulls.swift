@@ -58,7 +58,7 @@ private struct NullRemover {
     case .boolean: false
     case .any, .list, .map: .null
     case .object(let name):
-      switch Schema.kubernetes.type(name)?.form {
+      switch Schema.kubernetes.type(name)?.jsonForm {
       case .fields: [:]
       case .quantity: "0"
       case .intOrString: 0
@@ -86,7 +86,7 @@ extension Schema {
   /// union of a schema with a list or a boolean, that is the type of the schema.
   fileprivate func membersType(of name: String) -> TypeSchema? {
     guard let type = type(name) else { return nil }
-    switch type.form {
+    switch type.jsonForm {
     case .fields: return type
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
       return self.type(SchemaValidator.schemaProperties)

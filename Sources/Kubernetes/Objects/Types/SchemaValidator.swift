@@ -114,7 +114,7 @@ public struct SchemaValidator {
   private mutating func checkJSONForm(
     _ value: JSONValue, _ type: TypeSchema, _ location: FieldLocation
   ) {
-    switch (type.form, value) {
+    switch (type.jsonForm, value) {
     case (.fields, .object(let object)): check(object, type)
     case (.any, _), (.anyObject, .object), (.schemaOrBoolean, .bool): return
     case (.quantity, _): checkQuantity(value)
@@ -128,7 +128,7 @@ public struct SchemaValidator {
         "json: cannot unmarshal \(value.goKind) into Go value of type string")
     case (.schemaOrSchemas, .array(let elements)), (.schemaOrStrings, .array(let elements)):
       let inner: FieldType =
-        type.form == .schemaOrStrings ? .string : .object(Self.schemaProperties)
+        type.jsonForm == .schemaOrStrings ? .string : .object(Self.schemaProperties)
       for (index, element) in elements.enumerated() where problems.count < problemsMax {
         path.append(.index(index))
         check(element, inner, location)
@@ -235,7 +235,7 @@ public struct SchemaValidator {
     case .list: "a list"
     case .map: "an object"
     case .object(let name):
-      switch schema.type(name)?.form {
+      switch schema.type(name)?.jsonForm {
       case .quantity: "a quantity such as 500m or 64Mi"
       case .intOrString: "a 32-bit integer or a string"
       case .time, .microTime: "a timestamp such as \(GoTimeParser.seconds.example)"
@@ -289,7 +289,7 @@ extension SchemaValidator {
   }
 
   private static func pruned(_ value: JSONValue, _ type: TypeSchema) -> JSONValue {
-    switch (type.form, value) {
+    switch (type.jsonForm, value) {
     case (.fields, .object(let object)): .object(pruned(object, type: type))
     case (.schemaOrSchemas, .object), (.schemaOrBoolean, .object), (.schemaOrStrings, .object):
       pruned(value, .object(schemaProperties))

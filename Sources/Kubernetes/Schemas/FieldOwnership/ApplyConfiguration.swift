@@ -13,8 +13,8 @@ public enum ApplyConfiguration {
   public static func merge(_ configuration: JSONObject, into object: JSONObject, of kind: Kind)
     throws(AtomicFieldError) -> JSONObject
   {
-    let walker = FieldWalker(shapes: .forKind(kind))
-    let shape = walker.shapes.mergeSchema(of: kind)
+    let walker = FieldWalker(mergeSchemas: .forKind(kind))
+    let shape = walker.mergeSchemas.mergeSchema(of: kind)
     try rejectAtomicFields(.object(configuration), shape, at: "", walker)
     return walker.merged(configuration, into: object, shape)
   }

@@ -24,13 +24,13 @@ struct ApplyConfigurationValidator {
   private init(walker: FieldWalker) { self.walker = walker }
 
   /// Whether the object is of a custom kind, whose values Kubernetes formats differently in errors.
-  private var isCustom: Bool { walker.shapes.root != nil }
+  private var isCustom: Bool { walker.mergeSchemas.root != nil }
 
   private mutating func check(_ value: JSONValue, _ shape: MergeSchema) {
     guard !value.isNull, problems.count < Self.problemsMax else { return }
     switch shape {
     case .leaf(let leaf): checkLeaf(value, leaf)
-    case .fields(let index): checkFields(value, walker.shapes[index])
+    case .fields(let index): checkFields(value, walker.mergeSchemas[index])
     case .map(let element): checkMap(value, element)
     case .set: checkElements(value, keys: nil, .leaf(.scalar))
     case .list(let keys, let element): checkElements(value, keys: keys, element)
@@ -51,7 +51,7 @@ struct ApplyConfigurationValidator {
       case .object, .array: reportProblem("expected scalar, got \(value.goValue)")
       case .null, .bool, .number, .string: return
       }
-    case .atomicObject(let index): checkFields(value, walker.shapes[index])
+    case .atomicObject(let index): checkFields(value, walker.mergeSchemas[index])
     case .atomicMap(let element): checkMap(value, element)
     case .atomicList(let element):
       guard let elements = value.array else { return reportExpectedList(value) }

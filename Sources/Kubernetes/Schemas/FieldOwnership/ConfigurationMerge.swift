@@ -114,7 +114,7 @@ extension FieldWalker {
   func includingParentFields(_ set: FieldSet, _ shape: MergeSchema) -> FieldSet {
     let (fields, rest): (MergeSchemaTable.StructFields?, MergeSchema) =
       switch shape {
-      case .fields(let index): (shapes[index], .unknown)
+      case .fields(let index): (mergeSchemas[index], .unknown)
       case .map(let element), .list(_, let element): (nil, element)
       case .leaf, .set, .unknown: (nil, .unknown)
       }

@@ -33,7 +33,7 @@ struct FieldComparison: Equatable {
 
 extension FieldWalker {
   fileprivate func structFields(_ shape: MergeSchema) -> MergeSchemaTable.StructFields? {
-    if case .fields(let index) = shape { shapes[index] } else { nil }
+    if case .fields(let index) = shape { mergeSchemas[index] } else { nil }
   }
 }
 

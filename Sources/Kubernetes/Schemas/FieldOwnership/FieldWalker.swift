@@ -2,7 +2,7 @@ import JSON
 
 /// Traverses a value according to its `MergeSchema`. A value that does not match is atomic.
 struct FieldWalker: Sendable {
-  let shapes: MergeSchemaTable
+  let mergeSchemas: MergeSchemaTable
 
   struct ListElement {
     let path: PathElement
@@ -17,7 +17,7 @@ struct FieldWalker: Sendable {
   /// Returns the schemas of a value's children, or nil if the value is atomic.
   func childSchemas(_ shape: MergeSchema, _ value: JSONValue) -> ChildSchemas? {
     switch (shape, value) {
-    case (.fields(let index), .object): .members(shapes[index], of: .unknown)
+    case (.fields(let index), .object): .members(mergeSchemas[index], of: .unknown)
     case (.map(let element), .object): .members(nil, of: element)
     case (.unknown, .object): .members(nil, of: .unknown)
     case (.set, .array): .elements(keys: nil, of: .leaf(.scalar))

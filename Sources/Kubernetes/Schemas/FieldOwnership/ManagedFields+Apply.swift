@@ -39,7 +39,7 @@ extension ManagedFields {
     let manager: FieldManager
     let now: WallTime
     let managed: ManagedFields
-    let shape: MergeSchema
+    let mergeSchema: MergeSchema
     let walker: FieldWalker
 
     init(
@@ -50,9 +50,9 @@ extension ManagedFields {
       self.kind = kind
       self.manager = manager
       self.now = now
-      walker = FieldWalker(shapes: .forKind(kind))
-      shape = walker.shapes.mergeSchema(of: kind)
-      try Self.validateConfiguration(configuration, kind, shape, walker)
+      walker = FieldWalker(mergeSchemas: .forKind(kind))
+      mergeSchema = walker.mergeSchemas.mergeSchema(of: kind)
+      try Self.validateConfiguration(configuration, kind, mergeSchema, walker)
       var stripped = live
       stripped?.editMember("metadata") { $0["managedFields"] = nil }
       self.live = stripped
@@ -63,7 +63,8 @@ extension ManagedFields {
           name: ManagedFields.beforeFirstApply, operation: .update,
           apiVersion: manager.apiVersion, subresource: manager.subresource)
         managed.updateOwnership(
-          by: manager, from: walker.shapes.zeroObject(of: kind), to: stripped, of: kind, at: now)
+          by: manager, from: walker.mergeSchemas.zeroObject(of: kind), to: stripped, of: kind,
+          at: now)
       }
       self.managed = managed
     }
@@ -95,7 +96,7 @@ extension ManagedFields {
       let entryIndex = managed.entryIndex(of: manager) ?? managed.entries.count
       let before =
         entryIndex < managed.entries.count ? managed.entries[entryIndex].fields : FieldSet()
-      let applied = ownableFields(walker.fields(of: configuration, shape))
+      let applied = ownableFields(walker.fields(of: configuration, mergeSchema))
       let ownedFields = applied.subtracting(ManagedFields.unowned)
       let entry = Entry(manager: manager, time: now.rfc3339, fields: ownedFields)
       if entryIndex < managed.entries.count {
@@ -104,7 +105,7 @@ extension ManagedFields {
         managed.entries.append(entry)
       }
       guard let live else { return normalizedResult(configuration, managed, replacing: nil) }
-      let merged = walker.merged(configuration, into: live, shape)
+      let merged = walker.merged(configuration, into: live, mergeSchema)
       // Always retain `metadata.name`. It has no manager, but it keeps `metadata` from being
       // removed together with its last managed field.
       let name = FieldSet(path: [.field("metadata"), .field("name")])
@@ -129,17 +130,17 @@ extension ManagedFields {
       _ merged: JSONObject, of before: FieldSet, keeping retained: FieldSet
     ) -> JSONObject {
       guard !before.isEmpty else { return merged }
-      let previouslyApplied = walker.includingParentFields(before, shape)
-      let claimed = walker.includingParentFields(retained, shape)
+      let previouslyApplied = walker.includingParentFields(before, mergeSchema)
+      let claimed = walker.includingParentFields(retained, mergeSchema)
       func remainingFields(_ object: JSONObject) -> FieldSet {
-        walker.includingParentFields(walker.fields(of: object, shape), shape)
+        walker.includingParentFields(walker.fields(of: object, mergeSchema), mergeSchema)
       }
       let all = remainingFields(merged)
-      let without = walker.removing(previouslyApplied, from: merged, shape)
+      let without = walker.removing(previouslyApplied, from: merged, mergeSchema)
       let unclaimed = all.subtracting(remainingFields(without).union(claimed))
-      let withClaimed = walker.removing(unclaimed, from: merged, shape)
+      let withClaimed = walker.removing(unclaimed, from: merged, mergeSchema)
       let removed = all.subtracting(remainingFields(withClaimed)).intersection(previouslyApplied)
-      return walker.removing(removed, from: merged, shape)
+      return walker.removing(removed, from: merged, mergeSchema)
     }
 
     private func normalizedResult(
@@ -194,8 +195,8 @@ extension ManagedFields {
         let lastApplied = LastAppliedAnnotation.manifest(of: live),
         lastApplied["apiVersion"]?.string == kind.apiVersion
       else { return conflicts }
-      let comparison = FieldComparison(from: lastApplied, to: live, shape, walker)
-      let ownedFields = walker.fields(of: lastApplied, shape).subtracting(comparison.changed)
+      let comparison = FieldComparison(from: lastApplied, to: live, mergeSchema, walker)
+      let ownedFields = walker.fields(of: lastApplied, mergeSchema).subtracting(comparison.changed)
         .subtracting(comparison.removed)
       return conflicts.filter { !ownedFields.contains($0.path) }
     }

@@ -88,7 +88,7 @@ extension ManagedFields {
   ) -> FieldComparison {
     let shapes = MergeSchemaTable.forKind(kind)
     let comparison = FieldComparison(
-      from: old, to: new, shapes.mergeSchema(of: kind), FieldWalker(shapes: shapes)
+      from: old, to: new, shapes.mergeSchema(of: kind), FieldWalker(mergeSchemas: shapes)
     ).removing(Self.managedFieldsPath)
     switch subresource {
     case "status": return comparison.removing(SubresourceMetadata.fieldsUnownedByStatus(of: kind))

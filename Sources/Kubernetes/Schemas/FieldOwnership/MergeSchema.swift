@@ -45,7 +45,7 @@ struct MergeSchemaTable: Sendable {
     /// The index of each field. Empty for a type with so few fields that a linear search is faster.
     private let indices: [ByteComparedString: Int]
     private let names: [String]
-    private let shapes: [MergeSchema]
+    private let mergeSchemas: [MergeSchema]
     /// The JSON members of the type's zero value in Go.
     let zero: [JSONObject.Member]
     /// Whether undeclared fields are preserved (`x-kubernetes-preserve-unknown-fields`).
@@ -56,7 +56,7 @@ struct MergeSchemaTable: Sendable {
       preservesUnknownFields: Bool = false
     ) {
       names = fields.map(\.name)
-      shapes = fields.map(\.shape)
+      mergeSchemas = fields.map(\.shape)
       let hashed = names.count > 48 ? names : []
       indices = Dictionary(hashed.enumerated().map { (ByteComparedString($1), $0) }) { first, _ in
         first
@@ -69,7 +69,7 @@ struct MergeSchemaTable: Sendable {
       let index =
         indices.isEmpty
         ? names.firstIndex { $0.hasSameBytes(of: name) } : indices[ByteComparedString(name)]
-      return index.map { shapes[$0] }
+      return index.map { mergeSchemas[$0] }
     }
   }
 
@@ -170,7 +170,7 @@ struct MergeSchemaTable: Sendable {
       return isAtomic ?? false ? .leaf(.atomicMap(of: shape)) : .map(of: shape)
     case .object(let name):
       guard let index = indices[name] else { return .unknown }
-      switch schema.types[index].form {
+      switch schema.types[index].jsonForm {
       case .fields:
         return isAtomic ?? schema.types[index].isAtomic
           ? .leaf(.atomicObject(index)) : .fields(index)
@@ -184,7 +184,7 @@ struct MergeSchemaTable: Sendable {
   /// Returns the JSON member for a field's zero value, or nil if JSON omits it.
   private static func zeroMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
     if case .object(let name) = field.type, let type = schema.type(name), !field.isPointer {
-      switch type.form {
+      switch type.jsonForm {
       case .fields:
         let members = type.fields.compactMap { zeroMember(of: $0, schema) }
         return JSONObject.Member(name: field.name, value: .object(JSONObject(members)))

@@ -20,8 +20,8 @@ extension ComposeInvocation {
     }
     let all = try await access.workloads()
     for other in ServiceWorkload.groupedByStartOrder(all).joined().reversed() {
-      let isNeeded = workloads.contains { $0.dependencies[other.address.name] != nil }
-      if isNeeded, !workloads.contains(where: { $0.address == other.address }) {
+      let isNeeded = workloads.contains { $0.dependencies[other.objectReference.name] != nil }
+      if isNeeded, !workloads.contains(where: { $0.objectReference == other.objectReference }) {
         workloads.append(other)
       }
     }
@@ -66,7 +66,7 @@ extension ComposeInvocation {
         flag: "--force")
     }
     try await access.removeServices(
-      removed.map(\.address.name), withAnonymousVolumes: values.boolean("volumes"))
+      removed.map(\.objectReference.name), withAnonymousVolumes: values.boolean("volumes"))
   }
 
   /// Warns about the containers that lose their files when stopped, unlike in Docker.
@@ -87,14 +87,14 @@ extension ComposeInvocation {
     let declared = try loader.loadDeclaredNames()?.services.map(KubernetesNames.dnsLabel)
     for name in services
     where declared?.contains(name) != true
-      && !workloads.contains(where: { $0.address.name == name })
+      && !workloads.contains(where: { $0.objectReference.name == name })
     {
       throw CommandError(
         "no such service: \(name)", advice: "list the services with `keelson compose ps`")
     }
     let selected = workloads.filter {
       !services.isEmpty
-        || ($0.isOneOff ? withOneOffs : declared?.contains($0.address.name) != false)
+        || ($0.isOneOff ? withOneOffs : declared?.contains($0.objectReference.name) != false)
     }
     return (access, selected)
   }

@@ -38,7 +38,7 @@ struct HistoricalGetCommandRunner {
         query.parameters["at"] = response.memberText("revision")
         items += response.at("items").elements
         for warning in response.stringArrayMember("warnings") {
-          printError(CommandReport.singleLine("Warning: \(warning)."))
+          printError(CommandOutput.singleLine("Warning: \(warning)."))
         }
       } catch let failure as APIFailure
         where failure.status == 404 && values.boolean("ignore-not-found")
@@ -80,11 +80,11 @@ struct HistoricalGetCommandRunner {
         items.map { $0.at("content").sorted }, isOne: isOne, asYAML: values.text("output") == "yaml"
       )
     case "name":
-      for item in items { printOutput(CommandReport.singleLine(item.memberText("object"))) }
+      for item in items { printOutput(CommandOutput.singleLine(item.memberText("object"))) }
     case "", "wide":
       if items.isEmpty, !values.boolean("ignore-not-found") { printError("No resources found.") }
       printOutput(
-        CommandReport.formatVersions(
+        CommandOutput.formatVersions(
           items, showsNamespaces: values.boolean("all-namespaces"),
           showsHeading: !values.boolean("no-headers")),
         terminator: "")

@@ -38,7 +38,7 @@ struct UndoClient {
   func validatePlan(_ plan: UndoPlan) async throws -> [String] {
     if !options.isForced, let conflict = plan.conflicts.first {
       throw CommandError(
-        CommandReport.singleLine(
+        CommandOutput.singleLine(
           "the undo would lose data or a later change: \(conflict); nothing was changed"),
         advice: "select fewer changes, or add --force to accept every conflict in the preview")
     }
@@ -75,7 +75,7 @@ struct UndoClient {
           event = .written
         case .requestPlan(let delay, let reasons):
           if let reason = reasons.first, logged.insert(reason).inserted {
-            log(CommandReport.singleLine("Waiting for \(reason)"))
+            log(CommandOutput.singleLine("Waiting for \(reason)"))
           }
           try await query.client.loop.sleep(for: delay)
           event = .planned(try await requestPlan(after: approved, withForecast: false))
@@ -107,7 +107,7 @@ struct UndoClient {
     var client = query.client
     client.userAgent = userAgent
     try await send(step, by: client, isDryRun: false)
-    log(CommandReport.singleLine("\(step.title) \(step.action.rawValue)d"))
+    log(CommandOutput.singleLine("\(step.title) \(step.action.rawValue)d"))
     guard let managers = step.managedFields else { return }
     do {
       try await client.patch(step.path, merging: ["metadata": ["managedFields": managers]])

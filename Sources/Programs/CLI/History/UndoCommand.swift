@@ -47,10 +47,10 @@ extension Command {
     let count = Set((plan.steps + plan.deferred).map(\.path)).count
     if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
     printOutput(
-      isJSON ? plan.preview.text(.indented) : CommandReport.formatUndoPreview(plan.preview))
+      isJSON ? plan.preview.text(.indented) : CommandOutput.formatUndoPreview(plan.preview))
     let rejections = try await client.validatePlan(plan)
     for rejection in rejections {
-      printError(CommandReport.singleLine("Refused in a dry run: \(rejection)"))
+      printError(CommandOutput.singleLine("Refused in a dry run: \(rejection)"))
     }
     if values.boolean("dry-run") || count == 0 && !plan.problems.isEmpty {
       return plan.problems.isEmpty && rejections.isEmpty && !plan.predictsFailure ? 0 : 1
@@ -60,7 +60,7 @@ extension Command {
         "the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
     let failures = try await client.perform(plan)
-    for failure in failures { printError(CommandReport.singleLine("Not undone: \(failure)")) }
+    for failure in failures { printError(CommandOutput.singleLine("Not undone: \(failure)")) }
     return failures.isEmpty ? 0 : 1
   }
 

@@ -93,19 +93,19 @@ enum ObjectCommand {
     }
   }
 
-  private static func clusterTarget(_ values: FlagValues) throws -> ClusterTarget {
+  private static func clusterTarget(_ values: FlagValues) throws -> ClusterAccessMode {
     if values.hasKubeconfigFlag,
       let flag = storeSettings.first(where: { values.source(of: $0) == .commandLine })
     {
       throw InvalidFlagError("--\(flag) cannot be combined with --kubeconfig, --context or --dir")
     }
-    var selection = ClusterTarget.SelectionInputs()
+    var selection = ClusterAccessMode.SelectionInputs()
     selection.hasKubeconfigFlag = values.hasKubeconfigFlag
     selection.hasStoreSettings = storeSettings.contains(where: values.isGiven)
     selection.hasKubeconfigVariable = !kubeconfigVariablePaths().isEmpty
     selection.hasDirectoryVariable = LocalStoreFinder.HostEnvironment.process.hasChosenDirectory
     selection.hasDefaultKubeconfig = (try? userKubeconfigPath()).map(Files.exists) ?? false
-    return ClusterTarget(selection, hasLocalStore: hasLocalStore)
+    return ClusterAccessMode(selection, hasLocalStore: hasLocalStore)
   }
 
   /// Returns 1 for any error, as kubectl does.

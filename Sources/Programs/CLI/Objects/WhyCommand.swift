@@ -71,7 +71,7 @@ private struct WhyCommandRunner {
       if diagnosis.hasCause, object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {
-        printOutput(CommandReport.formatLastChange(change))
+        printOutput(CommandOutput.formatLastChange(change))
       }
       if values.boolean("all"), !diagnosis.details.isEmpty {
         printOutput("\n" + diagnosis.details, terminator: "")

@@ -27,7 +27,7 @@ struct ReleaseClient {
   /// for the first time.
   func newestRelease(_ name: String) async throws -> Release {
     if let release = try await findReleases(name).last { return release }
-    let address = Pipeline.collection.address(of: name, in: namespace)
+    let address = Pipeline.collection.objectReference(of: name, in: namespace)
     let found = try await client.wait(for: address.watchPath, within: .seconds(30)) {
       $0.allSatisfy { Pipeline($0).pollSeconds == 0 || !$0.at("status", "message").isNull }
     }
@@ -65,7 +65,7 @@ struct ReleaseClient {
         advice: releases.last?.status.message
           ?? "check its progress with: keelson pipeline logs \(name)")
     }
-    try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
+    try await client.patch(release.objectReference.path, merging: ["spec": ["approved": true]])
     return release
   }
 
@@ -74,7 +74,7 @@ struct ReleaseClient {
   func followProgress(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
     var printed: Set<String> = []
     func printOnce(_ line: String) { if printed.insert(line).inserted { printOutput(line) } }
-    for try await objects in client.watchSnapshots(of: [release.address.watchPath]) {
+    for try await objects in client.watchSnapshots(of: [release.objectReference.watchPath]) {
       guard let release = objects[0].first.map(Release.init) else { break }
       let status = release.status
       for stage in status.stages {
@@ -102,12 +102,13 @@ struct ReleaseClient {
   }
 
   private func releases(of pipeline: Pipeline) async throws -> [Release] {
-    let path = Release.collection.address(of: "", in: namespace).collectionPath
+    let path = Release.collection.objectReference(of: "", in: namespace).collectionPath
     return pipeline.releases(among: try await client.list(path))
   }
 
   private func get(_ name: String, of collection: WatchedCollection) async throws -> JSONValue? {
-    try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
+    try await client.get(
+      collection.objectReference(of: PercentEncoding.encoded(name), in: namespace).path)
   }
 
   private func notFoundError(_ subject: String) -> CommandError {

@@ -40,7 +40,7 @@ extension Command {
     flags.declare("full", .boolean, help: "skip all remaining steps, pauses and analysis checks")
     return flags
   } runAsync: { values, loop in
-    let request: RolloutRequest = values.boolean("full") ? .promoteFully : .promote
+    let request: RolloutUserAction = values.boolean("full") ? .promoteFully : .promote
     return try await RolloutSession(values, loop: loop).send(request)
   }
 
@@ -80,7 +80,7 @@ extension Command {
 
   /// Returns a subcommand that only sends a request to the rollout controller.
   private static func makeRequestSubcommand(
-    _ verb: String, _ request: RolloutRequest, _ summary: String
+    _ verb: String, _ request: RolloutUserAction, _ summary: String
   )
     -> Command
   {

@@ -12,7 +12,7 @@ import Transport
 /// The API requests of one `keelson rollout` command for one Rollout.
 struct RolloutSession {
   private let api: APIClient
-  private let address: APIObjectReference
+  private let objectReference: APIObjectReference
   /// The Deployment's generation. A status with a lower one describes an earlier rollout.
   private let generation: Int64
 
@@ -33,7 +33,8 @@ struct RolloutSession {
     let given = PercentEncoding.encoded(values.text("namespace"))
     let namespace = given.isEmpty ? api.context.namespace : given
     let name = PercentEncoding.encoded(parts[0])
-    address = APIObjectReference("keelson.dev/v1", "Rollout", namespace: namespace, name: name)
+    objectReference = APIObjectReference(
+      "keelson.dev/v1", "Rollout", namespace: namespace, name: name)
     let deployment = APIObjectReference("apps/v1", "Deployment", namespace: namespace, name: name)
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
@@ -43,7 +44,8 @@ struct RolloutSession {
     let isDisabled =
       try await api.send("GET", APIObjectReference.replicaOverrideSwitch.path).status.rawValue
       == 404
-    guard !isDisabled, let found = try await api.get(address.watchPath)?["items"]?.array else {
+    guard !isDisabled, let found = try await api.get(objectReference.watchPath)?["items"]?.array
+    else {
       throw CommandError(
         "the rollouts add-on is not enabled",
         advice: "for an ordinary rolling update, use 'kubectl rollout'; for canary and blue-green "
@@ -62,7 +64,7 @@ struct RolloutSession {
     var shown = try await currentState().summary
     printSummary(shown)
     if let limit {
-      let finished = try await api.wait(for: address.watchPath, within: limit) { found in
+      let finished = try await api.wait(for: objectReference.watchPath, within: limit) { found in
         guard let summary = summary(in: found) else { return found.isEmpty }
         if summary != shown { printSummary(summary) }
         shown = summary
@@ -73,16 +75,16 @@ struct RolloutSession {
           "timed out waiting for the rollout (--timeout); it is still in progress",
           advice: "to continue waiting, run this command again")
       }
-      if finished.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
+      if finished.isEmpty { throw CommandError("\(objectReference) was deleted", advice: "") }
     }
     return shown.phase == .degraded ? 1 : 0
   }
 
   /// Sends the request to the controller, and prints the resulting state.
-  func send(_ request: RolloutRequest) async throws -> Int32 {
+  func send(_ request: RolloutUserAction) async throws -> Int32 {
     let (rollout, summary) = try await currentState()
     if let reason = request.rejectionReason(to: rollout) {
-      throw CommandError("\(address.name): \(reason)", advice: summary.message)
+      throw CommandError("\(objectReference.name): \(reason)", advice: summary.message)
     }
     try await patchStatus(request: .string(request.rawValue))
     do { printSummary(try await currentState().summary) } catch {
@@ -94,13 +96,13 @@ struct RolloutSession {
   }
 
   private func patchStatus(request: JSONValue) async throws {
-    try await api.patch(address.path + "/status", merging: ["status": ["request": request]])
+    try await api.patch(objectReference.path + "/status", merging: ["status": ["request": request]])
   }
 
   /// Waits until the controller has observed all writes so far, and returns the Rollout and its
   /// summary.
   private func currentState() async throws -> (rollout: JSONValue, summary: RolloutSummary) {
-    let found = try await api.wait(for: address.watchPath, within: Self.responseTimeout) {
+    let found = try await api.wait(for: objectReference.watchPath, within: Self.responseTimeout) {
       summary(in: $0) != nil
     }
     guard let found, let summary = summary(in: found) else { throw Self.notResponding }

@@ -34,7 +34,7 @@ extension Command {
     let scope = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
     let now = Machine.wallTime()
     guard !query.name.isEmpty else {
-      let report = CommandReport.listReport(
+      let report = CommandOutput.listReport(
         list, showsNamespaces: query.namespace.isEmpty, now: now)
       try values.printReport(
         report, ifEmpty: "No matching pods were deleted from \(scope) in the last 24 hours.")

@@ -43,7 +43,7 @@ extension FlagValues {
   }
 
   /// Prints the report in the format that `--output` specifies.
-  func printReport(_ report: CommandReport, ifEmpty emptyMessage: String) throws(InvalidFlagError) {
+  func printReport(_ report: CommandOutput, ifEmpty emptyMessage: String) throws(InvalidFlagError) {
     switch text("output") {
     case "json": printOutput(report.json.text(.indented))
     case "" where report.text.isEmpty: printError(emptyMessage)

@@ -3,23 +3,23 @@ import Objects
 public import PodHistory
 import Schemas
 
-extension CommandReport {
+extension CommandOutput {
   public static func listReport(_ list: DeletedPodList, showsNamespaces: Bool, now: WallTime)
-    -> CommandReport
+    -> CommandOutput
   {
     let heading = [
       "NAMESPACE", "NAME", "END", "RESTARTS", "PEAK-CPU", "PEAK-MEMORY", "GONE", "NODE", "OWNER",
     ]
     let first = showsNamespaces ? 0 : 1
     let rows = list.pods.map { Array($0.tableRow(now: now)[first...]) }
-    return CommandReport(list, text: formatTable(Array(heading[first...]), rows))
+    return CommandOutput(list, text: formatTable(Array(heading[first...]), rows))
   }
 
   /// Returns the full record of each pod. The newest is last, so that it stays visible in a
   /// terminal.
-  public static func detailReport(_ list: DeletedPodList, now: WallTime) -> CommandReport {
+  public static func detailReport(_ list: DeletedPodList, now: WallTime) -> CommandOutput {
     let texts = list.pods.reversed().map { $0.description(now: now) }
-    return CommandReport(list, text: texts.joined(separator: "\n\n"))
+    return CommandOutput(list, text: texts.joined(separator: "\n\n"))
   }
 
   private init(_ list: DeletedPodList, text: String) {
@@ -69,11 +69,11 @@ extension DeletedPod {
       ["Gone:", "\(deletedAt.rfc3339), \(durationText(from: deletedAt, to: now)) ago"],
       ["Reason:", reason], ["Message:", message],
     ]
-    var parts = [CommandReport.formatTable(["Name:", name], fields.filter { !$0[1].isEmpty })]
+    var parts = [CommandOutput.formatTable(["Name:", name], fields.filter { !$0[1].isEmpty })]
     parts += containers.map(\.description)
     if !events.isEmpty {
       let heading = ["TYPE", "REASON", "AGE", "COUNT", "MESSAGE"]
-      let table = CommandReport.formatTable(heading, events.map { $0.tableRow(now: now) })
+      let table = CommandOutput.formatTable(heading, events.map { $0.tableRow(now: now) })
       parts.append("Events:\n" + indented(table, by: "  "))
     }
     return parts.joined(separator: "\n")

@@ -10,7 +10,7 @@ enum FieldChangeFormatter {
 
   /// Returns one indented line for each field, or the changed lines for a multi-line string.
   static func formatChanges(_ fields: JSONValue) -> String {
-    fields.elements.flatMap(lines).map { "    \(CommandReport.singleLine($0))\n" }.joined()
+    fields.elements.flatMap(lines).map { "    \(CommandOutput.singleLine($0))\n" }.joined()
   }
 
   /// Returns the first change on one short line, and the number of the others.
@@ -79,7 +79,7 @@ extension JSONValue {
 
   /// The command-line arguments that name the object of a history entry or an undo action.
   public var objectArguments: String {
-    CommandReport.singleLine(
+    CommandOutput.singleLine(
       memberText("object")
         + (memberText("namespace").isEmpty ? "" : " -n \(memberText("namespace"))"))
   }

@@ -85,7 +85,7 @@ public enum CallAdmission: Sendable {
 
 /// A snapshot of a client's progress in reading a response. Two equal snapshots mean that it read
 /// nothing.
-public struct StreamProgress: Hashable, Sendable {
+public struct ResponseReadProgress: Hashable, Sendable {
   let pendingBytes: Int
   /// The bytes acknowledged on the connection if it is congested; otherwise 0.
   let acknowledgedCount: UInt64
@@ -388,7 +388,7 @@ public final class HTTPServer {
   }
 
   /// Returns the client's progress in reading a congested response. Queries the kernel.
-  public func progress(of stream: HTTPStreamID) -> StreamProgress? {
+  public func progress(of stream: HTTPStreamID) -> ResponseReadProgress? {
     connections[stream.connection]?.progress(stream.stream)
   }
 

@@ -259,10 +259,11 @@ final class ServerConnection: Channel {
     }
   }
 
-  func progress(_ stream: UInt32) -> StreamProgress? {
+  func progress(_ stream: UInt32) -> ResponseReadProgress? {
     guard !isClosed else { return nil }
     let acknowledged = isCongested ? progress?.acknowledgedCount : nil
-    return StreamProgress(pendingBytes: pendingBytes(stream), acknowledgedCount: acknowledged ?? 0)
+    return ResponseReadProgress(
+      pendingBytes: pendingBytes(stream), acknowledgedCount: acknowledged ?? 0)
   }
 
   func reset(_ stream: UInt32, _ code: HTTP2ErrorCode) {

@@ -8,7 +8,7 @@ import StoreServerCore
 /// Tests users and locks under faults: no two clients hold a lock simultaneously, and a revoked
 /// permission stays revoked on every member, across leader changes.
 final class AccessScenario {
-  let calls: ScriptedCalls
+  let calls: ScenarioStoreClient
   private unowned let world: SimulationWorld
   /// The keys whose permission is certainly revoked: no earlier grant request for them can still be
   /// applied.
@@ -31,7 +31,7 @@ final class AccessScenario {
 
   init(in world: SimulationWorld) {
     self.world = world
-    calls = ScriptedCalls(in: world)
+    calls = ScenarioStoreClient(in: world)
   }
 
   func run() {

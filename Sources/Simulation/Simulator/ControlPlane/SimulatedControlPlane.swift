@@ -36,7 +36,7 @@ final class SimulatedControlPlane {
   var counters = ControlPlaneSimulation.Counters()
   private var observerClients: [SimulatedClient] = []
   private var checkers: [any HistoryChecker] = [
-    SurgeChecker(), AvailabilityChecker(), DuplicateCreationChecker(), DesiredNodeChecker(),
+    SurgeChecker(), AvailabilityChecker(), DuplicateCreationChecker(), SingleNodePerPodChecker(),
     SingleChangePerCollectionChecker(), FinalizerChecker(), EvictionChecker(),
     ObjectInvariantChecker(), LeadershipChecker(),
   ]

@@ -187,7 +187,7 @@ final class SimulatedProcess {
     case .runExternalCall: preconditionFailure("no simulated reconciler has a program to run")
     case .requestUsage(let ticket, let query):
       cluster.schedule(
-        .usage(process: number, incarnation: incarnation, ticket, cluster.queryUsage(query)),
+        .usage(process: number, incarnation: incarnation, ticket, cluster.queryPodMetrics(query)),
         after: .milliseconds(cluster.world.random.randomBelow(1_000)))
     case .wake(let instant):
       cluster.schedule(

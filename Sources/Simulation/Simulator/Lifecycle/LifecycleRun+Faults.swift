@@ -40,7 +40,7 @@ extension LifecycleRun {
   }
 
   /// Returns the repair tasks that error messages and `keelson status` recommend.
-  private func advisedRepairTasks() -> [LifecycleTask] {
+  private func advisedRepairTasks() -> [OperatorTask] {
     let controls = expectedHosts(with: .controlPlane)
     func caBundle(_ host: Int) -> ModelCABundle? { cluster.hosts[host].files.caBundle }
     let invalid = controls.first {

@@ -6,7 +6,7 @@ import ClusterCore
 struct LifecycleRun {
   var cluster = ModelCluster()
   var random: PRNG
-  var tasks: [LifecycleTask] = []
+  var tasks: [OperatorTask] = []
   /// The hosts that the operator expects to be in the cluster after the tasks.
   var expected: [Int] = []
   /// The last value that the simulated user wrote and the store acknowledged.
@@ -18,7 +18,7 @@ struct LifecycleRun {
   var log: ((String) -> Void)?
   private(set) var trace = TraceHash()
   /// The pending effects of each actor, in reverse order.
-  private var queues: [Actor: [ModelEffect]] = [:]
+  private var queues: [Actor: [ModelAtomicAction]] = [:]
   private(set) var lastError: (any Error)?
 
   /// A command or background job that performs effects on one host, concurrently with the others.
@@ -60,7 +60,7 @@ struct LifecycleRun {
 
   /// Performs the actor's effects until one changes the cluster, and returns that effect. Returns
   /// nil if the actor finishes or fails first.
-  mutating func runUntilNextChange(_ actor: Actor) -> ModelEffect? {
+  mutating func runUntilNextChange(_ actor: Actor) -> ModelAtomicAction? {
     var queue = queues.removeValue(forKey: actor) ?? initialEffects(of: actor)
     while let effect = queue.popLast() {
       let changes = cluster.changes
@@ -85,7 +85,7 @@ struct LifecycleRun {
     return nil
   }
 
-  private func initialEffects(of actor: Actor) -> [ModelEffect] {
+  private func initialEffects(of actor: Actor) -> [ModelAtomicAction] {
     switch actor {
     case .command(let host):
       // The operator does not repeat a restore that has finished.
@@ -93,13 +93,14 @@ struct LifecycleRun {
         && cluster.hosts[host].files.member?.store ?? -1 >= firstCurrentStore
         ? [] : [tasks[0].effect]
     case .boot: []
-    case .agent(let host, let job): [ModelEffect(job) { try $0.perform(job, on: host) }]
+    case .agent(let host, let job): [ModelAtomicAction(job) { try $0.perform(job, on: host) }]
     }
   }
 
   /// If the error message recommends another command, the operator runs that command next.
-  private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error)
-  {
+  private mutating func handleFailure(
+    _ actor: Actor, at effect: ModelAtomicAction, with error: any Error
+  ) {
     guard case .command(let host) = actor else { return }
     log?("\(cluster.hosts[host].name) failed at \(effect.step): \(error)")
     lastError = error
@@ -127,7 +128,7 @@ struct LifecycleRun {
 
   /// Runs each repair task. A failed one is retried once, or replaced by the command that its error
   /// recommends.
-  mutating func attemptRepairs(_ repairs: [LifecycleTask]) {
+  mutating func attemptRepairs(_ repairs: [OperatorTask]) {
     let waiting = tasks
     for repair in repairs {
       tasks = [repair]

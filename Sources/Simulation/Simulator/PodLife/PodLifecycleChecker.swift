@@ -99,7 +99,7 @@ struct PodLifecycleChecker {
     // Skip the check after an image change, which also stops a container without waiting for the
     // pod to leave its Services.
     guard let desiredState = node.desiredState(uid),
-      desiredState.failure?.disruption?.drains == true,
+      desiredState.failure?.terminationSettings?.drains == true,
       editCounts[.changeImage] == nil, Self.isConditionTrue("Ready", status)
     else { return nil }
     let stopped = node.runtime.running.map(\.container).filter(script.mainContainers.contains)

@@ -143,7 +143,7 @@ public struct IncrementalBackup {
 
   private func revisionAuthorsEntry(inSegment position: Int) -> BoltEntry {
     var (key, value) = (ByteBuffer(), ByteBuffer())
-    key.write(BackupSchema.writersPrefix)
+    key.write(BackupSchema.revisionAuthorsPrefix)
     key.write(bigEndian: UInt64(position))
     var last: Int64 = 0
     for slot in 0..<segments[position].count {

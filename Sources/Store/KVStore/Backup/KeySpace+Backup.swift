@@ -123,7 +123,7 @@ extension KeySpace {
       certificateRolesRevision = Int64(min(revision, 1 << 61))
     } else if entry.key == BackupSchema.time {
       clusterMilliseconds = min(try reader.readVarint(), 1 << 61)
-    } else if entry.key.hasPrefix(BackupSchema.writersPrefix) {
+    } else if entry.key.hasPrefix(BackupSchema.revisionAuthorsPrefix) {
       while !reader.isAtEnd {
         writers.append(
           RevisionAuthor(

@@ -36,7 +36,9 @@ extension ClientPort {
     passwords.add(job, issuer: issuer) { [weak self] in
       self?.calls.method(of: origin) != nil
     } completion: { [weak self] outcome in
-      if case .verify(let user, _, _) = job.work, case .rejected(.authenticationFailed) = outcome {
+      if case .verify(let user, _, _) = job.operation,
+        case .rejected(.authenticationFailed) = outcome
+      {
         self?.logger.warn("authentication failed", ["user": user.prefix(255).text])
       }
       self?.finishPasswordJob(origin, with: outcome)

@@ -70,7 +70,7 @@ final class PasswordWorkers {
   private static func perform(_ job: PasswordJob, cost: Int, issuer: StoreAuthTokens.Issuer?)
     -> JobResult
   {
-    guard case .verify(let user, let hash, let revision) = job.work else {
+    guard case .verify(let user, let hash, let revision) = job.operation else {
       guard job.password.count <= Bcrypt.passwordBytesMax,
         let request = job.requestWithPasswordHash(with: Bcrypt.hash(job.password, cost: cost))
       else {

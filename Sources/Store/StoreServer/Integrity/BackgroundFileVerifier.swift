@@ -21,7 +21,7 @@ final class BackgroundFileVerifier {
   private let workers: WorkerPool
   private let passInterval: Duration
   /// The files that the current pass has not verified yet.
-  private var remaining: ArraySlice<StoredFile> = []
+  private var remaining: ArraySlice<VerifiableFile> = []
   private var nextPass: Instant
   private var isBusy = false
 
@@ -70,7 +70,7 @@ final class BackgroundFileVerifier {
   }
 
   private static func findDamage(
-    _ checks: [(file: StoredFile, readsContent: Bool)], and identityFiles: [String: Bytes],
+    _ checks: [(file: VerifiableFile, readsContent: Bool)], and identityFiles: [String: Bytes],
     in directory: String
   ) -> [DetectedDamage] {
     let damaged = checks.filter { !isIntact($0.file, in: directory, readsContent: $0.readsContent) }
@@ -84,7 +84,8 @@ final class BackgroundFileVerifier {
       + damaged.map { DetectedDamage.damaged($0.file.path) }
   }
 
-  private static func isIntact(_ file: StoredFile, in directory: String, readsContent: Bool) -> Bool
+  private static func isIntact(_ file: VerifiableFile, in directory: String, readsContent: Bool)
+    -> Bool
   {
     runIgnoringUnrelatedErrors {
       let descriptor = try Files.open("\(directory)/\(file.path.text)", [.read])

@@ -56,7 +56,7 @@ final class MemberListQuery: ChannelDelegate {
     do {
       try reader.receive(bytes, into: &payloads)
       guard let hello = try payloads.first.map(PeerHandshake.init(decoding:)) else { return }
-      if hello.verdict != .accepted {
+      if hello.status != .accepted {
         reason = "the member runs an older Keelson version that cannot add members"
       } else if payloads.count > 1 {
         response = Response(

@@ -217,7 +217,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
       handleHelloResponse(response, on: channel)
       // The member list is sent in one write with the response. If it arrives separately, the next
       // attempt gets it.
-      if response.verdict == .otherMember, payloads.count > 1 {
+      if response.status == .otherMember, payloads.count > 1 {
         transport.onMemberList(try MemberList(decoding: payloads[1]))
       }
     } catch {
@@ -231,7 +231,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
     let wrongMember =
       "member \(response.from) responded at this peer's address instead of the expected "
       + "member; check the peer URLs with 'keelson store member list'"
-    switch response.verdict {
+    switch response.status {
     case .accepted:
       guard response.cluster == transport.cluster, response.from == peer else {
         logFailure(wrongMember)

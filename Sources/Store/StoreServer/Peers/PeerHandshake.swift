@@ -20,13 +20,13 @@ public struct PeerHandshake: Equatable, Sendable {
   public let from: NodeID
   public let to: NodeID
   /// The acceptor's decision. A dialer always sends `.accepted`.
-  public let verdict: HandshakeStatus
+  public let status: HandshakeStatus
 
   public init(cluster: UInt64, from: NodeID, to: NodeID, verdict: HandshakeStatus = .accepted) {
     self.cluster = cluster
     self.from = from
     self.to = to
-    self.verdict = verdict
+    self.status = verdict
   }
 
   /// Returns the handshake of a process that is not a member yet, or that requests a replacement
@@ -46,7 +46,7 @@ public struct PeerHandshake: Equatable, Sendable {
     var buffer = ByteBuffer(capacity: Self.encodedBytes)
     buffer.write(littleEndian: Self.magic)
     buffer.write(littleEndian: Self.version)
-    buffer.write(littleEndian: verdict.rawValue)
+    buffer.write(littleEndian: status.rawValue)
     buffer.write(littleEndian: cluster)
     buffer.write(littleEndian: from.value)
     buffer.write(littleEndian: to.value)
@@ -64,7 +64,7 @@ public struct PeerHandshake: Equatable, Sendable {
       guard version == Self.version else { throw PeerFramingError.unknownVersion(version) }
       let verdict = HandshakeStatus(rawValue: try reader.readInteger(littleEndian: UInt16.self))
       guard let verdict else { throw PeerFramingError.malformedHello }
-      self.verdict = verdict
+      self.status = verdict
       cluster = try reader.readInteger(littleEndian: UInt64.self)
       from = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       to = NodeID(try reader.readInteger(littleEndian: UInt64.self))

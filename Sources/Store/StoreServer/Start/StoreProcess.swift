@@ -116,7 +116,7 @@ public enum StoreProcess {
     let server = StoreServer(
       configuration, identity, member: member,
       dependencies: StoreServer.Dependencies(
-        disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger,
+        disk: disk, mark: mark, fileVerifier: scrubber, log: log, logger: logger,
         wal: walLock == nil ? nil : configuration.wal), loop: loop)
     router.server = server
     let termination = server.run(clients: clients, peers: peers)

@@ -13,5 +13,5 @@ public struct PasswordJob: Sendable {
 
   public let origin: RequestOrigin
   public let password: Bytes
-  public let work: Operation
+  public let operation: Operation
 }

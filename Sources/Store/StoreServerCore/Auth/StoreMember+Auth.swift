@@ -85,7 +85,7 @@ extension StoreMember {
     }
     let work = PasswordJob.Operation.hash(method, identity, request: withoutPassword)
     enqueueRead(
-      .password(PasswordJob(origin: origin, password: Bytes(password), work: work)), origin,
+      .password(PasswordJob(origin: origin, password: Bytes(password), operation: work)), origin,
       identity)
   }
 
@@ -110,7 +110,7 @@ extension StoreMember {
     }
     let work = PasswordJob.Operation.verify(user: user, hash: hash, revision: keySpace.authRevision)
     output.emit(
-      .password(PasswordJob(origin: origin, password: Bytes(request.password), work: work)))
+      .password(PasswordJob(origin: origin, password: Bytes(request.password), operation: work)))
   }
 
   // MARK: - Members of older versions
@@ -121,7 +121,7 @@ extension StoreMember {
     var write = write
     if write.command.identity?.user != nil, !keySpace.isAuthUsed {
       // The entries that this member has not applied yet may enable authentication.
-      guard catchUp.isComplete else { return heldWrites.append(write) }
+      guard catchUp.isComplete else { return writesAwaitingFormatCheck.append(write) }
       write.command.identity = write.command.identity?.certificate
     }
     guard write.command.kind == .auth, !isSupportedByAllMembers(.auth) else {
@@ -132,16 +132,16 @@ extension StoreMember {
       publishedRecord(of: NodeID($0.id)) == nil
     }
     if isStarting || !catchUp.isComplete, now.instant < write.until {
-      return heldWrites.append(write)
+      return writesAwaitingFormatCheck.append(write)
     }
     if let rejected = pendingWrites.remove(write.command.request) {
-      endCall(rejected.client, .notCapable)
+      endCall(rejected.requester, .notCapable)
     }
   }
 
   mutating func retryWritesAwaitingFormatCheck() {
-    for write in exchange(&heldWrites, with: []) where pendingWrites.contains(write.command.request)
-    {
+    for write in exchange(&writesAwaitingFormatCheck, with: [])
+    where pendingWrites.contains(write.command.request) {
       enqueueIfFormatSupported(write)
     }
   }
@@ -150,7 +150,7 @@ extension StoreMember {
 extension PasswordJob {
   /// Returns the request of an `Operation.hash` job with the hash in it, or nil for other jobs.
   public func requestWithPasswordHash(with hash: Bytes) -> ClientEvent? {
-    guard case .hash(let method, let identity, let request) = work else { return nil }
+    guard case .hash(let method, let identity, let request) = operation else { return nil }
     // In protobuf, the last occurrence of a field wins.
     let encoded = Base64.encode(hash)
     let field =

@@ -75,7 +75,8 @@ struct Checkpointer {
   /// Submits the next write, unless one is outstanding. Returns false if a compaction rewrote a
   /// segment. A new checkpoint must start then, which reuses the files already written.
   mutating func submitNextWrite(
-    from keySpace: borrowing KeySpace, durableFloor: WALPosition, into output: inout MemberOutput
+    from keySpace: borrowing KeySpace, durableFloor: WALPosition,
+    into output: inout MemberStepOutput
   ) -> Bool {
     guard var next = inProgress, !next.isSubmitted else { return true }
     next.isSubmitted = true

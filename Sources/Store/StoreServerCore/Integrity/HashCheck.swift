@@ -16,7 +16,7 @@ struct HashedLogPosition: Equatable {
 struct HashCheckState {
   /// One comparison of the local hash with the hashes of the other voters.
   struct ComparisonRound {
-    let point: HashedLogPosition
+    let position: HashedLogPosition
     let startedAt: Instant
     /// Set once the local hash is known, because the time needed depends on the size of the data.
     var deadline: Instant?
@@ -24,7 +24,7 @@ struct HashCheckState {
   }
 
   struct HashComputation {
-    let point: HashedLogPosition
+    let position: HashedLogPosition
     var requesters: [NodeID]
     var reading: IncrementalHash
 
@@ -57,7 +57,7 @@ struct HashCheckState {
   func isDue(at now: Instant) -> Bool { round != nil || due.map { $0 <= now } ?? true }
 
   mutating func startRound(_ point: HashedLogPosition, at now: Instant) {
-    round = ComparisonRound(point: point, startedAt: now)
+    round = ComparisonRound(position: point, startedAt: now)
   }
 
   /// Records a member's hash, and returns the current comparison if the hash belongs to it. Pass
@@ -66,18 +66,18 @@ struct HashCheckState {
     _ hash: UInt64, at point: HashedLogPosition, from member: NodeID, now: Instant,
     deadline: Instant?
   ) -> ComparisonRound? {
-    guard let startedAt = round?.startedAt, round?.point == point else { return nil }
+    guard let startedAt = round?.startedAt, round?.position == point else { return nil }
     round?.hashes[member] = hash
     if let deadline { round?.deadline = deadline + (now - startedAt) * 3 }
     return round
   }
 
   /// Ends the current comparison, if any, and reports the peers whose hashes differ from `id`'s.
-  mutating func endRound(of id: NodeID, nextDue: Instant, into output: inout MemberOutput) {
+  mutating func endRound(of id: NodeID, nextDue: Instant, into output: inout MemberStepOutput) {
     due = nextDue
     guard let round = round.take(), let local = round.hashes[id] else { return }
     for peer in round.hashes.keys.sorted() where round.hashes[peer] != local {
-      output.report(.hashMismatch(peer, revision: round.point.revision))
+      output.report(.hashMismatch(peer, revision: round.position.revision))
     }
   }
 
@@ -98,13 +98,13 @@ struct HashCheckState {
     {
       return cached.hash
     }
-    if let running = computations.firstIndex(where: { $0.point == point }) {
+    if let running = computations.firstIndex(where: { $0.position == point }) {
       if !computations[running].requesters.contains(member) {
         computations[running].requesters.append(member)
       }
     } else if let reading = keySpace.startHashKV(through: point.revision) {
       computations.removeAll { $0.requesters == [member] }
-      computations.append(HashComputation(point: point, requesters: [member], reading: reading))
+      computations.append(HashComputation(position: point, requesters: [member], reading: reading))
     }
     return nil
   }
@@ -114,7 +114,7 @@ struct HashCheckState {
     guard hasWork else { return nil }
     computations[0].reading.hashNextSegments(bytesMax: bytesMax)
     guard computations[0].reading.isFinished else { return nil }
-    cached = (computations[0].point, computations[0].hash)
+    cached = (computations[0].position, computations[0].hash)
     return computations.removeFirst()
   }
 }

@@ -15,18 +15,18 @@ extension StoreMember {
   public var hasReadDamagedData: Bool { keySpace.damagedSegment != nil }
 
   /// The files of the log, and the manifest.
-  public var activeFiles: [StoredFile] {
-    log.extents.map { StoredFile(path: $0.file, content: .log($0)) } + [
-      StoredFile(path: CheckpointManifest.file, content: .manifest(configuration.encryption)),
-      StoredFile(path: LogEndFile.file, content: .logEnd),
+  public var activeFiles: [VerifiableFile] {
+    log.durableRanges.map { VerifiableFile(path: $0.file, content: .log($0)) } + [
+      VerifiableFile(path: CheckpointManifest.file, content: .manifest(configuration.encryption)),
+      VerifiableFile(path: LogEndFile.file, content: .logEnd),
     ]
   }
 
   /// All files that the periodic checksum verification (`BackgroundFileVerifier`) must check.
-  public var storedFiles: [StoredFile] {
+  public var storedFiles: [VerifiableFile] {
     activeFiles
       + checkpoint.stored.segments.map {
-        StoredFile(
+        VerifiableFile(
           path: CheckpointManifest.segmentFilePath($0),
           content: .segment($0, configuration.encryption))
       }

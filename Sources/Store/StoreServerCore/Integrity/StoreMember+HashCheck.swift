@@ -23,27 +23,28 @@ extension StoreMember {
         $0 != configuration.id && publishedRecord(of: $0) == nil
       }
       guard !peers.isEmpty || isExpected else { return endHashRound(isConfirmed: false) }
-      hashCheck.startRound(appliedPoint, at: now.instant)
-      receiveHashRequest(appliedPoint, from: configuration.id)
+      hashCheck.startRound(appliedHashPosition, at: now.instant)
+      receiveHashRequest(appliedHashPosition, from: configuration.id)
     }
     guard let round = hashCheck.round else { return }
     // A compaction changes the hash, so peers can no longer respond to this request.
-    if round.point.compactRevision != compactRevision
+    if round.position.compactRevision != compactRevision
       || round.deadline.map({ $0 <= now.instant }) == true
     {
       return endHashRound(isConfirmed: false)
     }
     for peer in peers where round.hashes[peer] == nil {
-      output.send(.hashRequest(round.point), to: peer)
+      output.send(.hashRequest(round.position), to: peer)
     }
   }
 
-  private var appliedPoint: HashedLogPosition {
+  private var appliedHashPosition: HashedLogPosition {
     HashedLogPosition(index: applied.index, revision: revision, compactRevision: compactRevision)
   }
 
   mutating func receiveHashRequest(_ point: HashedLogPosition, from member: NodeID) {
-    let hash = hashCheck.requestHash(point, from: member, local: appliedPoint, keySpace: keySpace)
+    let hash = hashCheck.requestHash(
+      point, from: member, local: appliedHashPosition, keySpace: keySpace)
     if let hash { respond(hash: hash, at: point, to: member) }
   }
 
@@ -53,7 +54,7 @@ extension StoreMember {
     else {
       return
     }
-    for member in done.requesters { respond(hash: done.hash, at: done.point, to: member) }
+    for member in done.requesters { respond(hash: done.hash, at: done.position, to: member) }
   }
 
   private mutating func respond(hash: UInt64, at point: HashedLogPosition, to member: NodeID) {

@@ -20,14 +20,16 @@ struct BootstrapCheck {
   mutating func stopChecking() { hasEmptyLog = false }
 
   /// Queries the peers of member `id` that have not responded yet.
-  func queryPeers(_ members: [Member], except id: NodeID, into output: inout MemberOutput) {
+  func queryPeers(_ members: [Member], except id: NodeID, into output: inout MemberStepOutput) {
     for member in members
     where member.id != id.value && !acceptsRaftMessages(from: NodeID(member.id)) {
       output.send(.bootstrapCheck, to: NodeID(member.id))
     }
   }
 
-  mutating func receiveResponse(from peer: NodeID, isKnown: Bool, into output: inout MemberOutput) {
+  mutating func receiveResponse(
+    from peer: NodeID, isKnown: Bool, into output: inout MemberStepOutput
+  ) {
     guard hasEmptyLog else { return }
     if isKnown { output.stop(.alreadyBootstrapped) } else { clearedBy.insert(peer) }
   }

@@ -58,7 +58,8 @@ struct RollbackDetector {
 
   /// Saves changed watermarks, at most once per `period`.
   mutating func saveWatermarksIfDue(
-    keeping members: [NodeID], at now: Instant, period: Duration, into output: inout MemberOutput
+    keeping members: [NodeID], at now: Instant, period: Duration,
+    into output: inout MemberStepOutput
   ) {
     guard watermarks.isChanged, now >= nextWrite else { return }
     nextWrite = now + period

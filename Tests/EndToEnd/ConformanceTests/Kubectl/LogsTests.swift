@@ -147,7 +147,7 @@ extension Conformance {
         let agent = try #require(try cluster.processesByName()["n1"])
         try Process(pid: agent.pid).signal(.kill)
         try await eventually("the agent is gone") {
-          try agent.isAlive(boot: HostIdentity.bootID()) ? nil : true
+          try agent.isAlive(boot: HostBootIdentity.bootID()) ? nil : true
         }
         let away = try await shell.run("kubectl -n default logs two -c a")
         #expect(away.status == 1, "\(away)")

@@ -35,11 +35,11 @@ public struct AppManifests: Sendable {
     object.label(managerLabel) == manager
   }
 
-  public var deployment: APIObjectReference { address("apps/v1", "Deployment") }
+  public var deployment: APIObjectReference { objectReference("apps/v1", "Deployment") }
   /// The Rollout, which exists only after the user has set a strategy on the Deployment.
-  public var rollout: APIObjectReference { address("keelson.dev/v1", "Rollout") }
-  public var service: APIObjectReference { address("v1", "Service") }
-  public var ingress: APIObjectReference { address("networking.k8s.io/v1", "Ingress") }
+  public var rollout: APIObjectReference { objectReference("keelson.dev/v1", "Rollout") }
+  public var service: APIObjectReference { objectReference("v1", "Service") }
+  public var ingress: APIObjectReference { objectReference("networking.k8s.io/v1", "Ingress") }
 
   public func applyWrites(image: String) -> [APIWrite] {
     let pod: JSONValue = [
@@ -71,7 +71,7 @@ public struct AppManifests: Sendable {
     ])
   }
 
-  private func address(_ apiVersion: String, _ kind: String) -> APIObjectReference {
+  private func objectReference(_ apiVersion: String, _ kind: String) -> APIObjectReference {
     APIObjectReference(apiVersion, kind, namespace: namespace, name: name)
   }
 

@@ -17,8 +17,8 @@ enum PipelineScripts {
   /// servers need the full history.
   static let fetch = #"""
     \#(gitSetup)
-    git init --quiet --template= --initial-branch=keelson/none \#(StepJob.sourceDirectory)
-    cd \#(StepJob.sourceDirectory)
+    git init --quiet --template= --initial-branch=keelson/none \#(BuildStepJob.sourceDirectory)
+    cd \#(BuildStepJob.sourceDirectory)
     if git fetch --quiet --depth 1 -- "$URL" "$REVISION" 2>/dev/null ||
       git fetch --quiet -- "$URL" "$REVISION" 2>/dev/null
     then
@@ -38,7 +38,7 @@ enum PipelineScripts {
 
   /// Polls the branch, and exits with the head commit as the result when it is not the known one. A
   /// webhook request only triggers an earlier poll, so the sender needs no credentials.
-  static let watch = #"""
+  static let pollGit = #"""
     \#(gitSetup)
     mkdir -p /tmp/www/cgi-bin
     cat >/tmp/www/cgi-bin/push <<'END'

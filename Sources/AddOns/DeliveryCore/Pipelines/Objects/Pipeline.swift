@@ -36,7 +36,9 @@ public struct Pipeline: Sendable {
     namespace = object.namespace
   }
 
-  var address: APIObjectReference { Self.collection.address(of: name, in: namespace) }
+  var objectReference: APIObjectReference {
+    Self.collection.objectReference(of: name, in: namespace)
+  }
   var spec: JSONValue { object.at("spec") }
 
   /// The Namespace annotation that allows the pipelines of another namespace to run tests in the
@@ -81,7 +83,7 @@ public struct Pipeline: Sendable {
   public func releaseCreationWrite(of revision: String?, after releases: [Release]) -> APIWrite {
     let next = "\(name)-\(highestReleaseNumber(of: releases) + 1)"
     return .create(
-      Release.collection.address(of: next, in: namespace),
+      Release.collection.objectReference(of: next, in: namespace),
       object.ownerMetadata.merging([
         "spec": ["pipeline": .string(name), "revision": .optionalString(revision)]
       ]))

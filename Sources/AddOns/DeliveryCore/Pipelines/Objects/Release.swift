@@ -4,19 +4,19 @@ public import KubeClientCore
 /// A Release object, which tracks one commit through a pipeline and is kept afterwards as history.
 public struct Release: Sendable {
   let object: JSONValue
-  public let address: APIObjectReference
+  public let objectReference: APIObjectReference
   public var status: ReleaseStatus
 
   public static let collection = WatchedCollection("keelson.dev/v1", "Release")
 
   public init(_ object: JSONValue) {
     self.object = object
-    address = Self.collection.address(
+    objectReference = Self.collection.objectReference(
       of: object.name, in: object.at("metadata", "namespace").string)
     status = ReleaseStatus(object.at("status"))
   }
 
-  public var name: String { address.name }
+  public var name: String { objectReference.name }
   public var isApproved: Bool { object.at("spec", "approved") == true }
   var pipelineName: String { object.at("spec", "pipeline").string ?? "" }
   var revision: String? { object.at("spec", "revision").string }
@@ -39,7 +39,8 @@ public struct Release: Sendable {
   /// The body of the webhook. Chat services show its `text`.
   var webhookBody: JSONValue {
     status.json.merging([
-      "version": 1, "text": .string(report), "namespace": .optionalString(address.namespace),
+      "version": 1, "text": .string(report),
+      "namespace": .optionalString(objectReference.namespace),
       "pipeline": .string(pipelineName), "release": .string(name), "notification": .null,
     ])
   }
@@ -47,6 +48,6 @@ public struct Release: Sendable {
   /// The write that stores `status`, or an empty array if the status is unchanged.
   var statusWrites: [APIWrite] {
     status.json == object.at("status")
-      ? [] : [.replaceStatus(address, status.json, observed: object)]
+      ? [] : [.replaceStatus(objectReference, status.json, observed: object)]
   }
 }

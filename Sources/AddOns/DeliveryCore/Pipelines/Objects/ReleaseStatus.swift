@@ -21,7 +21,7 @@ public enum ReleasePhase: String, Sendable {
 public struct ReleaseStatus: Hashable, Sendable {
   public var phase: ReleasePhase
   public var message: String?
-  public var stages: [StageRecord]
+  public var stages: [ReleaseStageStatus]
   var commit: GitCommit?
   /// The image reference by digest.
   var image: String?
@@ -35,7 +35,7 @@ public struct ReleaseStatus: Hashable, Sendable {
   init(_ json: JSONValue) {
     phase = ReleasePhase(json.at("phase")) ?? .pending
     message = json["message"]?.string
-    stages = json.at("stages").elements.map(StageRecord.init)
+    stages = json.at("stages").elements.map(ReleaseStageStatus.init)
     commit = GitCommit(json.at("commit"))
     image = json["image"]?.string
     lastLines = json["lastLines"]?.string
@@ -54,13 +54,13 @@ public struct ReleaseStatus: Hashable, Sendable {
   }
 
   /// Returns the progress of a stage, which is empty before the stage starts.
-  subscript(stage: Pipeline.Stage) -> StageRecord {
-    stages.first { $0.name == stage.name } ?? StageRecord(["name": .string(stage.name)])
+  subscript(stage: Pipeline.Stage) -> ReleaseStageStatus {
+    stages.first { $0.name == stage.name } ?? ReleaseStageStatus(["name": .string(stage.name)])
   }
 }
 
 /// The progress of one stage of a release.
-public struct StageRecord: Hashable, Sendable {
+public struct ReleaseStageStatus: Hashable, Sendable {
   public let name: String
   public var phase: ReleasePhase
   /// The name of the stage's Job. The stages `approve` and `deploy` have none.

@@ -66,9 +66,12 @@ public struct RolloutController: Controller, Sendable {
     -> ReconcileResult
   {
     var step = ReconcileResult()
-    let rolloutPath = WatchedCollection.rollouts.address(of: key.name, in: key.namespace).path
-    let deploymentPath = WatchedCollection.deployments.address(of: key.name, in: key.namespace)
+    let rolloutPath = WatchedCollection.rollouts.objectReference(of: key.name, in: key.namespace)
       .path
+    let deploymentPath = WatchedCollection.deployments.objectReference(
+      of: key.name, in: key.namespace
+    )
+    .path
     if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
       step.plans[rolloutPath] = RolloutAndDeployment.rolloutCreationWrites(
         of: deployment, in: cache)

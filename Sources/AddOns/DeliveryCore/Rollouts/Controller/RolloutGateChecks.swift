@@ -8,14 +8,14 @@ import Objects
 /// The queries and Jobs that one Rollout's analysis checks (gates) need now, and their results so
 /// far.
 struct RolloutGateChecks {
-  /// The results, by the measurement names in `RolloutAttempt.pendingRuns`.
+  /// The results, by the measurement names in `RolloutAttempt.pendingGates`.
   private(set) var measurements: [String: GateMeasurement] = [:]
   private(set) var queries: [APIQuery] = []
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
   /// The Rollout's Jobs that have not been matched to an analysis check so far.
-  private var unclaimedJobs: [JSONValue]
+  private var unusedJobs: [JSONValue]
 
   /// The label on the Job of an analysis check. Its value is `RolloutAttempt.name`.
   static let attemptLabel = "keelson.dev/rollout-attempt"
@@ -29,14 +29,14 @@ struct RolloutGateChecks {
     now: WallTime
   ) {
     rollout = pair.rollout
-    unclaimedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
+    unusedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
     defer { removeUnusedJobs(during: pair.progress?.attempt) }
     guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
     else { return }
     let names = PlaceholderValues(
       canary: workload.replicaSetName(of: attempt.candidate),
       stable: workload.replicaSetName(of: progress.stable), namespace: rollout.namespace)
-    for (name, run) in attempt.pendingRuns where run.due <= now {
+    for (name, run) in attempt.pendingGates where run.due <= now {
       switch run.gate.check {
       case .query(let query, let condition):
         let path = Self.queryPath + PercentEncoding.encoded(names.substitute(query))
@@ -77,10 +77,10 @@ struct RolloutGateChecks {
     // unique.
     let stem = rollout.name.prefix(36).prefix { $0 != "." }
     let name = "\(stem)-\(rollout.uid.prefix(4))\(measurement)"
-    if let index = unclaimedJobs.firstIndex(where: { $0.name == name }) {
-      return Self.outcome(of: unclaimedJobs.remove(at: index))
+    if let index = unusedJobs.firstIndex(where: { $0.name == name }) {
+      return Self.outcome(of: unusedJobs.remove(at: index))
     }
-    let address = WatchedCollection.gateJobs.address(of: name, in: rollout.namespace)
+    let address = WatchedCollection.gateJobs.objectReference(of: name, in: rollout.namespace)
     plans[address.path] = [.create(address, job)]
     return replies.rejections[address.path].map { .bad("the API server rejected the Job: \($0)") }
   }
@@ -96,12 +96,12 @@ struct RolloutGateChecks {
   /// Deletes the Jobs that no analysis check needs. A finished Job is retained for its log until
   /// the next rollout attempt.
   private mutating func removeUnusedJobs(during attempt: RolloutAttempt?) {
-    for job in unclaimedJobs where !job.isBeingDeleted {
+    for job in unusedJobs where !job.isBeingDeleted {
       let label = job.label(Self.attemptLabel)
       guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
         continue
       }
-      let address = WatchedCollection.gateJobs.address(like: job)
+      let address = WatchedCollection.gateJobs.objectReference(like: job)
       plans[address.path] = [.delete(address)]
     }
   }

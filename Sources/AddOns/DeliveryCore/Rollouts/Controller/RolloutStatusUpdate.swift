@@ -9,7 +9,7 @@ struct RolloutStatusUpdate {
   private let blocker: String?
   private let now: WallTime
   private var progress: RolloutProgress?
-  private var request: RolloutRequest?
+  private var request: RolloutUserAction?
 
   init(
     of pair: RolloutAndDeployment, measurements: [String: GateMeasurement], blocker: String?,
@@ -18,7 +18,7 @@ struct RolloutStatusUpdate {
     self.pair = pair
     self.blocker = blocker
     self.now = now
-    request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutRequest.init)
+    request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutUserAction.init)
     guard let workload = pair.workload,
       var next = Self.storedOrNewProgress(pair.progress, in: workload)
     else {
@@ -64,7 +64,7 @@ struct RolloutStatusUpdate {
   var writes: [APIWrite] {
     let (old, new, summary) = (pair.rollout["status"], status, summary)
     guard old != new else { return [] }
-    let address = WatchedCollection.rollouts.address(like: pair.rollout)
+    let address = WatchedCollection.rollouts.objectReference(like: pair.rollout)
     let write = APIWrite.replaceStatus(address, new, observed: pair.rollout)
     guard old?["message"] != new["message"], progress != pair.progress || summary.phase == .degraded
     else { return [write] }

@@ -76,7 +76,7 @@ struct RolloutAndDeployment {
       "apiVersion": "apps/v1", "kind": "Deployment", "name": .string(deployment.name),
     ]
     let fields = deployment.ownerMetadata.merging(["spec": ["workloadRef": reference]])
-    return [.create(WatchedCollection.rollouts.address(like: deployment), fields)]
+    return [.create(WatchedCollection.rollouts.objectReference(like: deployment), fields)]
   }
 
   static func rolloutRemovalWrites(of deployment: JSONValue, in cache: ControllerCache)
@@ -85,7 +85,7 @@ struct RolloutAndDeployment {
     let writes = WatchedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, nil)
     guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
-    return [.delete(WatchedCollection.rollouts.address(like: deployment))] + writes
+    return [.delete(WatchedCollection.rollouts.objectReference(like: deployment))] + writes
   }
 
   private static func rollout(of deployment: JSONValue, in cache: ControllerCache) -> JSONValue? {
@@ -103,7 +103,7 @@ struct RolloutAndDeployment {
       "metadata": ["ownerReferences": rollout.asOwner, "annotations": annotations],
       "spec": spec.merging(["strategy": .null, "workloadRef": .null]),
     ]
-    let address = WatchedCollection.deployments.address(like: rollout)
+    let address = WatchedCollection.deployments.objectReference(like: rollout)
     return [.apply(address, fields, manager: "keelson-rollouts")]
   }
 

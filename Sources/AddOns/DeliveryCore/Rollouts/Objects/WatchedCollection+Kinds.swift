@@ -19,8 +19,8 @@ extension WatchedCollection {
 
   public static let ofRollouts = [rollouts, deployments, replicaSets, services, gateJobs]
 
-  func address(like object: JSONValue) -> APIObjectReference {
-    address(of: object.name, in: object.namespace)
+  func objectReference(like object: JSONValue) -> APIObjectReference {
+    objectReference(of: object.name, in: object.namespace)
   }
 
   /// Returns the write that sets an annotation, or removes it if `value` is nil. Returns no write
@@ -28,7 +28,8 @@ extension WatchedCollection {
   func annotationWrites(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
     return [
-      .patch(address(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])
+      .patch(
+        objectReference(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])
     ]
   }
 
@@ -41,6 +42,6 @@ extension WatchedCollection {
       "metadata": ["resourceVersion": object.at("metadata", "resourceVersion")],
       "spec": ["template": .object(JSONMergePatch.difference(from: old, to: new))],
     ]
-    return .patch(address(like: object), patch)
+    return .patch(objectReference(like: object), patch)
   }
 }

@@ -17,8 +17,8 @@ struct RolloutAttempt: Hashable {
   var waitingSince: WallTime?
   /// The time at which the step started, or nil until it has its pods.
   var stepStartTime: WallTime?
-  var stepRuns: [GateProgress] = []
-  var backgroundRuns: [GateProgress] = []
+  var stepGates: [GateProgress] = []
+  var backgroundGates: [GateProgress] = []
 
   enum Outcome: Hashable {
     case inProgress
@@ -32,9 +32,9 @@ struct RolloutAttempt: Hashable {
   var isAtPause: Bool { if case .pause = step { stepStartTime != nil } else { false } }
 
   /// The analysis checks that still need measurements, each with a unique name for the next one.
-  var pendingRuns: [(name: String, run: GateProgress)] {
-    let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
-    let ofBackground = backgroundRuns.enumerated().filter { _, run in
+  var pendingGates: [(name: String, run: GateProgress)] {
+    let ofStep = stepGates.enumerated().filter { !$1.hasPassed }
+    let ofBackground = backgroundGates.enumerated().filter { _, run in
       if case .job = run.gate.check { !run.hasPassed } else { true }
     }
     return ofStep.map { (measurementName(of: $1, at: "\(index)-\($0)"), $1) }
@@ -52,26 +52,26 @@ struct RolloutAttempt: Hashable {
   func deadlines(for workload: RolloutWorkloadState) -> [WallTime] {
     var end = waitingSince?.adding(workload.progressDeadline)
     if case .pause(let time?) = step, let stepStartTime { end = stepStartTime.adding(time) }
-    return pendingRuns.map(\.run.due) + [end].compactMap(\.self)
+    return pendingGates.map(\.run.due) + [end].compactMap(\.self)
   }
 
   // MARK: - Advancing
 
-  /// Records measurement results, which are keyed by the names in `pendingRuns`.
+  /// Records measurement results, which are keyed by the names in `pendingGates`.
   mutating func record(_ measurements: [String: GateMeasurement], at now: WallTime) {
-    for (position, run) in stepRuns.enumerated() {
+    for (position, run) in stepGates.enumerated() {
       let name = measurementName(of: run, at: "\(index)-\(position)")
-      if let found = measurements[name] { stepRuns[position].record(found, at: now) }
+      if let found = measurements[name] { stepGates[position].record(found, at: now) }
     }
-    for (position, run) in backgroundRuns.enumerated() {
+    for (position, run) in backgroundGates.enumerated() {
       let name = measurementName(of: run, at: "b\(position)")
-      if let found = measurements[name] { backgroundRuns[position].record(found, at: now) }
+      if let found = measurements[name] { backgroundGates[position].record(found, at: now) }
     }
   }
 
   /// Advances through as many steps of the rollout strategy as possible.
   mutating func runStrategySteps(_ workload: RolloutWorkloadState, now: WallTime) -> Outcome {
-    if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
+    if let run = (stepGates + backgroundGates).first(where: \.hasFailed) {
       return .failed("gate \(run.gate.name) failed: \(run.lastResult)")
     }
     guard !workload.isPaused else {
@@ -98,26 +98,26 @@ struct RolloutAttempt: Hashable {
   /// Skips all remaining pauses and analysis checks. The last step still waits for its pods.
   mutating func skipToEnd() {
     moveToStep(to: strategy.steps.count - 1)
-    backgroundRuns = []
+    backgroundGates = []
   }
 
   private mutating func moveToStep(to next: Int) {
-    (index, waitingSince, stepStartTime, stepRuns) = (next, nil, nil, [])
+    (index, waitingSince, stepStartTime, stepGates) = (next, nil, nil, [])
   }
 
   private mutating func startStep(at now: WallTime) {
     (waitingSince, stepStartTime) = (nil, now)
     switch step {
     case .weight(let percent): weight = percent
-    case .analysis(let gates): stepRuns = GateProgress.initialProgress(gates, at: now)
+    case .analysis(let gates): stepGates = GateProgress.initialProgress(gates, at: now)
     case .pause, .awaitBackgroundGates: break
     }
     // Start the background analysis checks only once the canary gets traffic, because missing data
     // would count as a failed measurement.
-    if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
+    if backgroundGates.isEmpty, index >= strategy.backgroundStart,
       weight > 0 || step == .awaitBackgroundGates
     {
-      backgroundRuns = GateProgress.initialProgress(strategy.background, at: now)
+      backgroundGates = GateProgress.initialProgress(strategy.background, at: now)
     }
   }
 
@@ -126,8 +126,8 @@ struct RolloutAttempt: Hashable {
     case .weight: true
     case .pause(nil): false
     case .pause(let time?): now >= (stepStartTime ?? now).adding(time)
-    case .analysis: stepRuns.allSatisfy(\.hasPassed)
-    case .awaitBackgroundGates: backgroundRuns.allSatisfy(\.hasPassed)
+    case .analysis: stepGates.allSatisfy(\.hasPassed)
+    case .awaitBackgroundGates: backgroundGates.allSatisfy(\.hasPassed)
     }
   }
 }

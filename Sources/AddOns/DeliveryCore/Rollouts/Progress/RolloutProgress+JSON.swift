@@ -35,10 +35,10 @@ extension RolloutAttempt {
     self.init(
       candidate: candidate, strategy: strategy, startTime: start, index: index, weight: weight,
       waitingSince: json["waitingSince"]?.time, stepStartTime: json["stepStartTime"]?.time)
-    backgroundRuns = zip(strategy.background, json["backgroundGates"]?.array ?? [])
+    backgroundGates = zip(strategy.background, json["backgroundGates"]?.array ?? [])
       .map { GateProgress($0, $1) }
     if case .analysis(let gates) = step {
-      stepRuns = zip(gates, json["stepGates"]?.array ?? []).map { GateProgress($0, $1) }
+      stepGates = zip(gates, json["stepGates"]?.array ?? []).map { GateProgress($0, $1) }
     }
   }
 
@@ -48,8 +48,8 @@ extension RolloutAttempt {
       "startTime": .string(startTime.rfc3339Micro), "stepIndex": .integer(index),
       "weight": .integer(weight), "waitingSince": .optionalString(waitingSince?.rfc3339Micro),
       "stepStartTime": .optionalString(stepStartTime?.rfc3339Micro),
-      "stepGates": .array(stepRuns.map(\.json)),
-      "backgroundGates": .array(backgroundRuns.map(\.json)),
+      "stepGates": .array(stepGates.map(\.json)),
+      "backgroundGates": .array(backgroundGates.map(\.json)),
     ]
   }
 }

@@ -71,7 +71,9 @@ struct RolloutProgress: Hashable {
     }
   }
 
-  mutating func apply(_ request: RolloutRequest, in workload: RolloutWorkloadState, now: WallTime) {
+  mutating func apply(
+    _ request: RolloutUserAction, in workload: RolloutWorkloadState, now: WallTime
+  ) {
     switch request {
     case .promote:
       attempt?.endPause()

@@ -76,7 +76,7 @@ extension RolloutAttempt {
     case .pause(let time?):
       return .init(.paused, "\(head) until \(stepStartTime.adding(time).rfc3339)")
     case .weight, .analysis, .awaitBackgroundGates:
-      let pendingGates = (stepRuns + backgroundRuns).filter { !$0.hasPassed }.map(\.gate.name)
+      let pendingGates = (stepGates + backgroundGates).filter { !$0.hasPassed }.map(\.gate.name)
       return .init(.progressing, "\(head) for gate \(pendingGates.joined(separator: ", "))")
     }
   }

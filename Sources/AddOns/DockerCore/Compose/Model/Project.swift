@@ -48,7 +48,7 @@ public struct Project: Sendable {
       file["name"] = document.withValue(.string(givenName))
     }
     file["services"] = document.with(
-      content: .mapping(services.map(CanonicalSyntax.canonicalizeService)))
+      content: .mapping(services.map(ServiceCanonicalizer.canonicalizeService)))
     for section in ["networks", "volumes", "secrets", "configs"] {
       guard let declared = file[section] else { continue }
       let used = Set(services.flatMap { $0.referencedNames(to: section) })

@@ -5,7 +5,7 @@ public import KubeClientCore
 public struct BuiltImages: Sendable {
   private var references: JSONObject
 
-  public static func configMapAddress(in project: String) -> APIObjectReference {
+  public static func configMapReference(in project: String) -> APIObjectReference {
     APIObjectReference("v1", "ConfigMap", namespace: project, name: "compose.images")
   }
 
@@ -18,7 +18,7 @@ public struct BuiltImages: Sendable {
   }
 
   public func configMap(in project: String) -> JSONValue {
-    Self.configMapAddress(in: project).makeObject([
+    Self.configMapReference(in: project).makeObject([
       "metadata": ["labels": [ComposeMetadata.project: .string(project)]],
       "data": .object(references),
     ])

@@ -70,7 +70,8 @@ extension Container {
       "ID": .string(pod), "Name": .string(pod), "Names": .string(pod),
       "Service": .string(workload.name),
       "Project": .optionalString(
-        workload.object.annotation(ComposeMetadata.projectName) ?? workload.address.namespace),
+        workload.object.annotation(ComposeMetadata.projectName)
+          ?? workload.objectReference.namespace),
       "Image": .string(image), "State": .string(stateName), "Status": .string(statusText),
       "Health": .string(healthStatus(in: workload, at: now)), "ExitCode": .integer(exitCode ?? 0),
       "Restarts": .integer(restarts), "Publishers": .array(publishers),

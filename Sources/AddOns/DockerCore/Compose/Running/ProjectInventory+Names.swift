@@ -16,10 +16,10 @@ extension ProjectInventory {
   public func nameConflicts(with translation: ProjectTranslation) -> [ComposeFinding] {
     var desired: [(name: String, place: String, address: APIObjectReference)] = []
     for volume in translation.volumes where !volume.isExternal {
-      desired.append((volume.name, volume.location, claimAddress(of: volume)))
+      desired.append((volume.name, volume.location, claimReference(of: volume)))
     }
     for service in translation.project.services {
-      guard let address = workloadAddress(of: service) else { continue }
+      guard let address = workloadReference(of: service) else { continue }
       desired.append((service.name, service.field.location, address))
     }
     return desired.compactMap { name, location, address in
@@ -39,15 +39,15 @@ extension ProjectInventory {
     APIObjectReference, JSONValue
   )] {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
-      guard let found = objects[claimAddress(of: volume)],
+      guard let found = objects[claimReference(of: volume)],
         found.annotation(ComposeMetadata.name) == nil
       else { return nil }
       let annotations = JSONValue.dictionary(translation.nameAnnotations(volume.name))
-      return (claimAddress(of: volume), ["metadata": ["annotations": annotations]])
+      return (claimReference(of: volume), ["metadata": ["annotations": annotations]])
     }
   }
 
-  func workloadAddress(of service: Service) -> APIObjectReference? {
+  func workloadReference(of service: Service) -> APIObjectReference? {
     workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
   }
 }

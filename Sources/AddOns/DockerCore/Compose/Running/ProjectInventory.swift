@@ -73,7 +73,7 @@ public struct ProjectInventory: Sendable {
           "already exists and is not part of this project; choose another project name with -p"))
     }
     for volume in translation.volumes where volume.isExternal {
-      let claim = claimAddress(of: volume)
+      let claim = claimReference(of: volume)
       guard !objects.keys.contains(claim) else { continue }
       findings.append(
         ComposeFinding(at: volume.location, "external volume not found; create \(claim) first"))
@@ -145,7 +145,7 @@ public struct ProjectInventory: Sendable {
   public func uninitializedMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.compactMap { mount -> Mount? in
       guard mount.copiesImage, let volume = mount.volume else { return nil }
-      if objects[claimAddress(of: volume)]?.annotation(ComposeMetadata.seeded) == nil {
+      if objects[claimReference(of: volume)]?.annotation(ComposeMetadata.seeded) == nil {
         return mount
       }
       var scaled = mount
@@ -157,11 +157,11 @@ public struct ProjectInventory: Sendable {
   }
 
   func replicas(of service: Service) -> Int {
-    let spec = workloadAddress(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
+    let spec = workloadReference(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
     return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
   }
 
-  public func claimAddress(of volume: ComposeVolume) -> APIObjectReference {
+  public func claimReference(of volume: ComposeVolume) -> APIObjectReference {
     APIObjectReference("v1", Self.claimKind, namespace: project, name: volume.claimName)
   }
 

@@ -28,7 +28,7 @@ public struct ServiceWaitCondition: Sendable {
   }
 
   public init(_ condition: ServiceDependency.Condition, of existing: ServiceWorkload) {
-    (service, self.condition) = (existing.address.name, condition)
+    (service, self.condition) = (existing.objectReference.name, condition)
     (workload, replicas) = (existing.object, existing.replicas)
   }
 

@@ -31,39 +31,40 @@ extension ServiceWorkload {
   /// Returns the writes that set a deletion cost on the current pods before a scale-up, so that a
   /// later scale-down removes the added replicas first, as Docker does.
   public func podDeletionCostWrites(to count: Int) -> [APIWrite] {
-    guard address.kind == "Deployment", count > replicas else { return [] }
+    guard objectReference.kind == "Deployment", count > replicas else { return [] }
     let cost = JSONValue.string(String(Int(Int32.max) - replicas))
     return containers.filter { $0.deletionCost == nil }.map {
       .patch(
-        APIObjectReference("v1", "Pod", namespace: address.namespace, name: $0.pod),
+        APIObjectReference("v1", "Pod", namespace: objectReference.namespace, name: $0.pod),
         ["metadata": ["annotations": [ComposeMetadata.deletionCost: cost]]])
     }
   }
 
   /// Returns true if scaling down may remove replicas other than the most recently added ones.
   public func mayRemoveOlderReplicas(scalingTo count: Int) -> Bool {
-    guard address.kind == "Deployment", count > 0, count < replicas else { return false }
+    guard objectReference.kind == "Deployment", count > 0, count < replicas else { return false }
     return containers.count { $0.deletionCost ?? 0 >= Int(Int32.max) - count } != count
   }
 
   /// The address of the placeholder pod: a completed pod that refers to the containers' files, so
   /// that the node keeps them while the service is stopped.
-  public var placeholderAddress: APIObjectReference {
-    APIObjectReference("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
+  public var placeholderReference: APIObjectReference {
+    APIObjectReference(
+      "v1", "Pod", namespace: objectReference.namespace, name: objectReference.name + "-stopped")
   }
 
   /// The placeholder pod, or nil if there are no files to keep.
   public var placeholder: JSONValue? {
     guard let filesName else { return .none }
     let labels = [
-      ComposeMetadata.project: object.namespace, ComposeMetadata.placeholder: address.name,
+      ComposeMetadata.project: object.namespace, ComposeMetadata.placeholder: objectReference.name,
     ]
     // The pod must stay on the node, even if the node is cordoned or unreachable.
     let placement: JSONValue = [
       "nodeName": object.at("spec", "template", "spec", "nodeSelector", "kubernetes.io/hostname"),
       "tolerations": [["operator": "Exists"]],
     ]
-    return placeholderAddress.makeObject([
+    return placeholderReference.makeObject([
       "metadata": [
         "labels": .dictionary(labels),
         "annotations": [DockerCompatibility.reserveFilesAnnotation: .string(filesName)],

@@ -6,7 +6,7 @@ import Objects
 /// The existing Deployment, StatefulSet or Job of a service, with its containers. A stopped service
 /// has no replicas, so that it holds no ports and stays stopped after a reboot.
 public struct ServiceWorkload: Sendable {
-  public let address: APIObjectReference
+  public let objectReference: APIObjectReference
   /// The containers of the existing pods, by name.
   public let containers: [Container]
   let object: JSONValue
@@ -15,8 +15,8 @@ public struct ServiceWorkload: Sendable {
   let isDeleted: Bool
 
   /// The service's name as written.
-  public var name: String { object.annotation(ComposeMetadata.name) ?? address.name }
-  public var isJob: Bool { address.kind == "Job" }
+  public var name: String { object.annotation(ComposeMetadata.name) ?? objectReference.name }
+  public var isJob: Bool { objectReference.kind == "Job" }
   public var isOneOff: Bool { object.annotation(ComposeMetadata.oneOff) != nil }
   public var isStopped: Bool {
     !stopRecord.isNull
@@ -95,8 +95,10 @@ public struct ServiceWorkload: Sendable {
 
   /// A pod like those that the workload's controller creates.
   public var pod: JSONValue {
-    APIObjectReference("v1", "Pod", namespace: address.namespace, name: address.name)
-      .makeObject(object.at("spec", "template"))
+    APIObjectReference(
+      "v1", "Pod", namespace: objectReference.namespace, name: objectReference.name
+    )
+    .makeObject(object.at("spec", "template"))
   }
 
   /// Returns the write that removes the pods, and records how their containers exited.
@@ -107,7 +109,7 @@ public struct ServiceWorkload: Sendable {
     let record: JSONValue = ["replicas": .integer(replicas), "exits": .object(JSONObject(exits))]
     let metadata: JSONValue = ["annotations": [ComposeMetadata.stopped: .string(record.text())]]
     let spec: JSONValue = isJob ? ["suspend": true] : ["replicas": 0]
-    return .patch(address, ["metadata": metadata, "spec": spec])
+    return .patch(objectReference, ["metadata": metadata, "spec": spec])
   }
 
   /// Whether the workload must be deleted before `startWrite` creates it again, as for a Job, which
@@ -135,12 +137,12 @@ public struct ServiceWorkload: Sendable {
         : ["replicas": .integer(replicas)],
     ]
     return startsByReplacement
-      ? .create(address, manifest.merging(changes)) : .patch(address, changes)
+      ? .create(objectReference, manifest.merging(changes)) : .patch(objectReference, changes)
   }
 
   /// The workload without its status and the metadata that the server sets.
   var manifest: JSONValue {
-    address.makeObject([
+    objectReference.makeObject([
       "metadata": [
         "labels": object.at("metadata", "labels"),
         "annotations": object.at("metadata", "annotations"),
@@ -160,7 +162,8 @@ public struct ServiceWorkload: Sendable {
     annotations[ComposeMetadata.restartsWith] =
       annotations[ComposeMetadata.restartsWith] ?? JSONValue.null
     let spec: JSONValue = isJob ? [:] : ["replicas": desired.at("spec", "replicas")]
-    return .patch(address, ["metadata": ["annotations": .object(annotations)], "spec": spec])
+    return .patch(
+      objectReference, ["metadata": ["annotations": .object(annotations)], "spec": spec])
   }
 
   /// Returns the write that marks the workload as outdated if it does not run the pulled image.
@@ -168,7 +171,8 @@ public struct ServiceWorkload: Sendable {
     guard containers.contains(where: { !$0.imageID.isEmpty && $0.imageID != id }) else {
       return nil
     }
-    return .patch(address, ["metadata": ["annotations": [ComposeMetadata.outdated: "true"]]])
+    return .patch(
+      objectReference, ["metadata": ["annotations": [ComposeMetadata.outdated: "true"]]])
   }
 
   /// Returns the workloads that still need a restart because a command has restarted or replaced
@@ -195,7 +199,7 @@ public struct ServiceWorkload: Sendable {
       let isNew = !wasKilled && !current.isEmpty && earlier.isDisjoint(with: current)
       let causes = workload.object.annotation(ComposeMetadata.restartsWith)?.split(byte: " ") ?? []
       guard isNew || !restarted.isDisjoint(with: causes) else { return false }
-      restarted.insert(workload.address.name[...])
+      restarted.insert(workload.objectReference.name[...])
       return !isNew
     }
   }
@@ -203,7 +207,7 @@ public struct ServiceWorkload: Sendable {
   public static func groupedByStartOrder(_ workloads: [Self]) -> [[Self]] {
     var (groups, rest): ([[Self]], _) = ([], workloads)
     while !rest.isEmpty {
-      let names = Set(rest.map(\.address.name))
+      let names = Set(rest.map(\.objectReference.name))
       let parts = Dictionary(grouping: rest) { names.isDisjoint(with: $0.dependencies.keys) }
       // Services that were started from different Compose files can form a dependency cycle. The
       // remaining services then form the last group.
@@ -224,7 +228,7 @@ extension ProjectInventory {
     let addresses = topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }
     return addresses.sorted { $0.name < $1.name }.map {
       ServiceWorkload(
-        address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:],
+        objectReference: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:],
         isDeleted: deleted.contains($0))
     }
   }

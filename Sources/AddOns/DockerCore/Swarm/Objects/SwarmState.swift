@@ -48,12 +48,12 @@ public struct SwarmState: Sendable {
   /// Adds or replaces a stack's secret or config. Throws if the name belongs to another stack or
   /// object.
   public mutating func put(_ file: SwarmSecretOrConfig) throws(SwarmError) {
-    if let old = files.first(where: { $0.address == file.address }),
+    if let old = files.first(where: { $0.objectReference == file.objectReference }),
       old.name != file.name || old.stack != file.stack
     {
       throw .exists(noun: old.kind.rawValue, name: old.name)
     }
-    files = files.filter { $0.address != file.address } + [file]
+    files = files.filter { $0.objectReference != file.objectReference } + [file]
   }
 
   /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
@@ -73,9 +73,9 @@ public struct SwarmState: Sendable {
       throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))
     }
     let copies = supportingObjects.filter {
-      $0.objectLabels[SwarmMetadata.copyOf] == file.address.name
+      $0.objectLabels[SwarmMetadata.copyOf] == file.objectReference.name
     }
     let addresses = copies.compactMap(APIObjectReference.init(of:))
-    return addresses.filter { $0.kind == file.address.kind } + [file.address]
+    return addresses.filter { $0.kind == file.objectReference.kind } + [file.objectReference]
   }
 }

@@ -27,7 +27,7 @@ public struct SwarmNode: SwarmResource {
   }
 
   public var name: String { object.name }
-  public var address: APIObjectReference { APIObjectReference("v1", "Node", name: name) }
+  public var objectReference: APIObjectReference { APIObjectReference("v1", "Node", name: name) }
   public var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
   var role: String { isManager ? "manager" : "worker" }
 
@@ -69,7 +69,7 @@ public struct SwarmNode: SwarmResource {
       patch[at: "spec.unschedulable"] = .bool(availability != .active)
     }
     patch[at: "metadata.labels"] = .object(changes)
-    return .patch(address, patch)
+    return .patch(objectReference, patch)
   }
 
   public static let columns: DockerTable.Columns = [

@@ -51,7 +51,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
   public var labels: [String: String] { object.record[at: "labels"].entries }
   public var stack: String? { labels[SwarmMetadata.stack] }
 
-  public var address: APIObjectReference {
+  public var objectReference: APIObjectReference {
     APIObjectReference(
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }

@@ -24,7 +24,7 @@ public struct SwarmTask: SwarmResource {
 
   public var node: String { object[at: "spec.nodeName"].plainText }
 
-  public var address: APIObjectReference {
+  public var objectReference: APIObjectReference {
     APIObjectReference("v1", "Pod", namespace: object.namespace, name: object.name)
   }
 

@@ -3,7 +3,7 @@ import KubeClientCore
 
 /// Specifies which nodes may run a service's tasks, and how the tasks are spread over them.
 struct SwarmPlacement {
-  private let constraints: [Constraint]
+  private let constraints: [PlacementConstraint]
   /// The node labels over whose values tasks are spread evenly.
   private var spreadLabels: [String] = []
   private let isOnePerNode: Bool
@@ -14,7 +14,7 @@ struct SwarmPlacement {
 
   init(_ field: ComposeField?) throws(ComposeFinding) {
     findings = field.map(Self.schema.findings(in:)) ?? []
-    constraints = try field?["constraints"]?.list().map(Constraint.init) ?? []
+    constraints = try field?["constraints"]?.list().map(PlacementConstraint.init) ?? []
     let limit = field?["max_replicas_per_node"]
     isOnePerNode = try limit?.integer() == 1
     if let limit, try limit.integer() > 1 {
@@ -22,7 +22,8 @@ struct SwarmPlacement {
         limit.warning("values above 1 are not enforced; tasks are spread as evenly as possible"))
     }
     for preference in try field?["preferences"]?.list() ?? [] {
-      guard let label = Constraint.nodeLabel(for: try preference["spread"]?.text() ?? "") else {
+      guard let label = PlacementConstraint.nodeLabel(for: try preference["spread"]?.text() ?? "")
+      else {
         throw preference.unexpectedValueError("spread: node.labels.KEY")
       }
       spreadLabels.append(label)
@@ -63,7 +64,7 @@ struct SwarmPlacement {
 }
 
 /// A condition on nodes, such as `node.labels.disk == ssd`.
-private struct Constraint {
+private struct PlacementConstraint {
   private let attribute: String
   private let isEqual: Bool
   private let value: String

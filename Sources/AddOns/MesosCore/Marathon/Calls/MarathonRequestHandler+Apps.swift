@@ -9,8 +9,8 @@ extension MarathonRequestHandler {
     case ("GET", nil, _) where id == .root, ("GET", "*", nil): return try listApps(within: id)
     case ("POST", nil, _) where id == .root: return try createApp()
     case ("PUT", nil, _), ("PATCH", nil, _): return try id == .root ? updateApps() : updateApp(id)
-    case ("GET", "tasks", nil) where view.tree.groups[id] != nil: return listTasks(within: id)
-    default: return try handle(route, on: view.tree.app(id))
+    case ("GET", "tasks", nil) where snapshot.tree.groups[id] != nil: return listTasks(within: id)
+    default: return try handle(route, on: snapshot.tree.app(id))
     }
   }
 
@@ -48,7 +48,7 @@ extension MarathonRequestHandler {
       guard let part = request.query[name]?.lowercased(), !part.isEmpty else { return true }
       return app.definition.json[name]?.string?.lowercased().contains(part) == true
     }
-    let apps = view.tree.apps(within: group).filter {
+    let apps = snapshot.tree.apps(within: group).filter {
       matchesQueryParameter("id", $0) && matchesQueryParameter("cmd", $0)
         && selector.matches($0.definition.json["labels"] ?? [:])
     }
@@ -60,7 +60,7 @@ extension MarathonRequestHandler {
   private func createApp() throws(MarathonError) -> MarathonResponse {
     let body = try request.parseObjectBody()
     let id = try AppTreeDraft.id(of: MarathonField(body), within: .root)
-    guard view.tree.apps[id] == nil else {
+    guard snapshot.tree.apps[id] == nil else {
       throw MarathonError(.conflict, "An app with id [\(id)] already exists.")
     }
     var draft = history.makeAppTreeDraft(at: now)
@@ -74,7 +74,7 @@ extension MarathonRequestHandler {
   private func updateApp(_ id: PathID) throws(MarathonError) -> MarathonResponse {
     var draft = history.makeAppTreeDraft(at: now)
     try updateApp(id, by: MarathonField(request.parseObjectBody()), in: &draft)
-    return try deploy(draft, creating: view.tree.apps[id] == nil ? "/v2/apps\(id)" : nil)
+    return try deploy(draft, creating: snapshot.tree.apps[id] == nil ? "/v2/apps\(id)" : nil)
   }
 
   private func updateApps() throws(MarathonError) -> MarathonResponse {
@@ -93,7 +93,7 @@ extension MarathonRequestHandler {
     if let version = body.value.rollbackVersion {
       return try draft.insert(history.app(id, at: version))
     }
-    if method == "PATCH" { _ = try view.tree.app(id) }
+    if method == "PATCH" { _ = try snapshot.tree.app(id) }
     let isPartial = method == "PATCH" || request.booleanParameter("partialUpdate") != false
     try draft.putApp(id, body.value, isPartial: isPartial, at: body.path)
   }

@@ -45,7 +45,7 @@ extension MarathonRequestHandler {
     if request.booleanParameter("force") == true {
       deployment.phase = .cancelled
       return MarathonResponse(
-        .null, status: StatusCode(rawValue: 202), writes: view.statusWrites(deployment))
+        .null, status: StatusCode(rawValue: 202), writes: snapshot.statusWrites(deployment))
     }
     var draft = history.makeAppTreeDraft(at: now)
     let changed = deployment.changedIDs
@@ -74,7 +74,8 @@ extension MarathonRequestHandler {
   private func objectsToWrite(of deployment: Deployment) throws(MarathonError) -> [AppWorkload
     .DesiredObject]
   {
-    var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
+    var owners = Dictionary(
+      snapshot.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
     var objects: [AppWorkload.DesiredObject] = []
     for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {
       let segments = app.id.segments.map(String.init)
@@ -87,10 +88,11 @@ extension MarathonRequestHandler {
           "must be unique: \(app.id) and \(other) both have the Kubernetes name \(other.objectName)"
         )
       }
-      for object in AppWorkload(app, defaultImage: view.defaultImage).objects {
-        if let stored = view.storedObject(object), stored.appID != app.id {
+      for object in AppWorkload(app, defaultImage: snapshot.defaultImage).objects {
+        if let stored = snapshot.storedObject(object), stored.appID != app.id {
           throw MarathonError(
-            .conflict, "\(object.address) already exists and does not belong to app \(app.id)")
+            .conflict,
+            "\(object.objectReference) already exists and does not belong to app \(app.id)")
         }
         objects.append(object)
       }

@@ -7,18 +7,18 @@ extension MarathonRequestHandler {
     let id = route.id
     switch (method, route.verb, route.argument) {
     case ("GET", nil, _):
-      try view.tree.requireGroup(id)
+      try snapshot.tree.requireGroup(id)
       return MarathonResponse(
         report.groupJSON(id, in: history) { report.appJSON($0, embedding: request.embedded) })
     case ("POST", nil, _): return try createGroup(in: id)
     case ("PUT", nil, _): return try updateGroup(at: id)
     case ("DELETE", nil, _):
-      try view.tree.requireGroup(id)
+      try snapshot.tree.requireGroup(id)
       var draft = history.makeAppTreeDraft(at: now)
       draft.removeAppOrGroup(id)
       return try deploy(draft)
     case ("GET", "versions", nil):
-      try view.tree.requireGroup(id)
+      try snapshot.tree.requireGroup(id)
       return MarathonResponse(
         .array(history.groupVersions()[id, default: []].map(JSONValue.marathonTimestamp)))
     case ("GET", "versions", let version?):
@@ -32,7 +32,7 @@ extension MarathonRequestHandler {
   private func createGroup(in base: PathID) throws(MarathonError) -> MarathonResponse {
     let body = try request.parseObjectBody()
     let id = try groupID(of: body, at: base)
-    guard view.tree.groups[id] == nil || view.tree.apps(within: id).isEmpty else {
+    guard snapshot.tree.groups[id] == nil || snapshot.tree.apps(within: id).isEmpty else {
       throw MarathonError(
         .conflict, "Group \(id) is already created. Use PUT to change this group.")
     }
@@ -49,8 +49,8 @@ extension MarathonRequestHandler {
     if let factor = body["scaleBy"].double(upTo: MarathonLimits.instancesMax) {
       body.allowIgnoredMembers("id")
       try body.throwIfInvalid()
-      try view.tree.requireGroup(id)
-      for app in view.tree.apps(within: id) {
+      try snapshot.tree.requireGroup(id)
+      for app in snapshot.tree.apps(within: id) {
         try draft.scale(app.id, to: Int((Double(app.definition.instances) * factor).rounded(.up)))
       }
     } else {

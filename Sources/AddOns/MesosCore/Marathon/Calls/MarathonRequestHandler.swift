@@ -7,12 +7,12 @@ import KubeClientCore
 /// own extension.
 struct MarathonRequestHandler {
   let request: MarathonRequest
-  let view: MarathonSnapshot
+  let snapshot: MarathonSnapshot
   let now: WallTime
 
   var method: String { request.caller.method }
-  var history: DeploymentHistory { view.history }
-  var report: MarathonJSONRenderer { MarathonJSONRenderer(view: view, now: now) }
+  var history: DeploymentHistory { snapshot.history }
+  var report: MarathonJSONRenderer { MarathonJSONRenderer(snapshot: snapshot, now: now) }
 
   var notFoundError: MarathonError {
     MarathonError(
@@ -57,11 +57,11 @@ struct MarathonRequestHandler {
 
   private var metrics: JSONValue {
     func gauge(_ value: Int) -> JSONValue { ["value": .integer(value)] }
-    let states = view.allTasks.map(\.state)
+    let states = snapshot.allTasks.map(\.state)
     return [
       "gauges": [
-        "marathon.apps.active.gauge": gauge(view.tree.apps.count),
-        "marathon.groups.active.gauge": gauge(view.tree.groups.count - 1),
+        "marathon.apps.active.gauge": gauge(snapshot.tree.apps.count),
+        "marathon.groups.active.gauge": gauge(snapshot.tree.groups.count - 1),
         "marathon.deployments.active.gauge": gauge(history.running.count),
         "marathon.instances.running.gauge": gauge(states.count { $0 == .running }),
         "marathon.instances.staged.gauge": gauge(states.count { $0 == .staging }),

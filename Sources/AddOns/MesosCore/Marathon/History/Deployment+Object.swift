@@ -5,7 +5,7 @@ import KubeClientCore
 /// Stores a Marathon deployment as a single MarathonDeployment object, so that each change is
 /// atomic.
 extension Deployment {
-  var address: APIObjectReference { WatchedCollection.history.address(of: id) }
+  var objectReference: APIObjectReference { WatchedCollection.history.objectReference(of: id) }
 
   /// The write that creates the object. It fails if another deployment has already used the same
   /// sequence number.
@@ -28,7 +28,7 @@ extension Deployment {
       "user": .string(caller.user), "address": .string(caller.address),
       "method": .string(caller.method), "path": .string(caller.path),
     ]
-    return .create(address, ["spec": spec.canonical])
+    return .create(objectReference, ["spec": spec.canonical])
   }
 
   var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .integer(stepsDone)] }

@@ -23,7 +23,9 @@ struct AppTask {
   }
 
   var id: String { app.taskPrefix + pod.name }
-  var address: APIObjectReference { WatchedCollection.taskPods.address(of: pod.name) }
+  var objectReference: APIObjectReference {
+    WatchedCollection.taskPods.objectReference(of: pod.name)
+  }
   var node: String? { CoreV1.Pod(value: pod).spec.nodeName.nonEmpty }
   /// The task's host. It is the pod's IP address, because clients combine a task's host with its
   /// ports.

@@ -21,8 +21,8 @@ struct AppWorkload {
     let name: String
     let fields: JSONValue
 
-    var address: APIObjectReference { collection.address(of: name) }
-    var write: APIWrite { .apply(address, fields, manager: "marathon") }
+    var objectReference: APIObjectReference { collection.objectReference(of: name) }
+    var write: APIWrite { .apply(objectReference, fields, manager: "marathon") }
 
     /// Returns whether these fields were the last to be applied, and the object has not been scaled
     /// since.

@@ -28,9 +28,9 @@ public struct MarathonEvent: Sendable {
 /// Derives events by comparing two snapshots, so that events also cover changes made with kubectl.
 extension MarathonJSONRenderer {
   func events(since old: MarathonJSONRenderer) -> [MarathonEvent] {
-    let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }
-    let changed = view.history.deployments.filter {
-      running[$0.number] != nil || $0.number >= old.view.history.nextNumber
+    let running = Dictionary(old.snapshot.history.running.map { ($0.number, $0) }) { $1 }
+    let changed = snapshot.history.deployments.filter {
+      running[$0.number] != nil || $0.number >= old.snapshot.history.nextNumber
     }
     return changed.filter { running[$0.number] == nil }.flatMap(\.firstEvents)
       + taskEvents(since: old)
@@ -38,9 +38,9 @@ extension MarathonJSONRenderer {
   }
 
   private func taskEvents(since old: MarathonJSONRenderer) -> [MarathonEvent] {
-    var removed = Dictionary(old.view.allTasks.map { ($0.pod.name, $0) }) { $1 }
+    var removed = Dictionary(old.snapshot.allTasks.map { ($0.pod.name, $0) }) { $1 }
     var events: [MarathonEvent] = []
-    for task in view.allTasks {
+    for task in snapshot.allTasks {
       let before = removed.removeValue(forKey: task.pod.name)
       let failure =
         task.state != .killing && task.failure?.time != before?.failure?.time ? task.failure : nil

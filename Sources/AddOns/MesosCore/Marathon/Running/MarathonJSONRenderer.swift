@@ -5,14 +5,14 @@ import KubeClientCore
 
 /// Describes apps, groups and tasks in Marathon's JSON.
 struct MarathonJSONRenderer {
-  let view: MarathonSnapshot
+  let snapshot: MarathonSnapshot
   let now: WallTime
 
   /// Describes an app with the parts that the parameter `embed` names, such as `tasks`.
   func appJSON(_ app: App, embedding parts: Set<String>) -> JSONValue {
     let tasks = scheduledTasks(of: app.id)
     let counts = taskCounts(of: tasks)
-    let deployments = view.history.running.filter { $0.apps[app.id] != nil }
+    let deployments = snapshot.history.running.filter { $0.apps[app.id] != nil }
     let showsFailure = !parts.isDisjoint(with: ["lastTaskFailure", "failures"])
     return app.json.replacing([
       "tasksStaged": counts["staged"] ?? 0, "tasksRunning": counts["running"] ?? 0,
@@ -52,11 +52,11 @@ struct MarathonJSONRenderer {
   /// Returns an app's scheduled tasks. In Marathon, a pod without a node is part of the queue, not
   /// a task.
   func scheduledTasks(of id: PathID) -> [AppTask] {
-    view.tasks[id, default: []].filter { $0.node != nil }
+    snapshot.tasks[id, default: []].filter { $0.node != nil }
   }
 
   func taskJSON(_ task: AppTask) -> JSONValue {
-    let servicePorts = view.tree.apps[task.app]?.definition.task.ports.map(\.service) ?? []
+    let servicePorts = snapshot.tree.apps[task.app]?.definition.task.ports.map(\.service) ?? []
     let result = isHealthy(task).map { isAlive -> JSONValue in
       [
         "alive": .bool(isAlive), "instanceId": .string(task.id),
@@ -89,7 +89,7 @@ struct MarathonJSONRenderer {
   }
 
   func isHealthy(_ task: AppTask) -> Bool? {
-    task.isHealthy(by: view.tree.apps[task.app]?.definition.task.checks, now: now)
+    task.isHealthy(by: snapshot.tree.apps[task.app]?.definition.task.checks, now: now)
   }
 
   private func taskCounts(of tasks: [AppTask]) -> JSONValue {
@@ -145,14 +145,14 @@ struct MarathonJSONRenderer {
 
   /// The apps that lack tasks, each with the reasons why its tasks are blocked.
   var queue: [JSONValue] {
-    view.tree.apps(within: .root).map(launchQueueEntry).filter { !$0.isNull }
+    snapshot.tree.apps(within: .root).map(launchQueueEntry).filter { !$0.isNull }
   }
 
   private func launchQueueEntry(_ app: App) -> JSONValue {
-    let tasks = view.tasks[app.id, default: []].filter { $0.version == app.taskVersion }
+    let tasks = snapshot.tasks[app.id, default: []].filter { $0.version == app.taskVersion }
     let missing = app.definition.instances - tasks.count { $0.state == .running }
     guard missing > 0 else { return .null }
-    let workload = view.cache.object(of: .workloads, named: app.id.objectName)
+    let workload = snapshot.cache.object(of: .workloads, named: app.id.objectName)
     let failure = workload?.condition("ReplicaFailure")["message"]?.string
     let reasons = Set((tasks.map(\.waitingReason) + [failure]).compactMap(\.self))
     let delay: JSONValue = [

@@ -21,7 +21,9 @@ extension MarathonSnapshot {
       }
       step.plans[deployment.id] = statusWrites(deployment)
     }
-    for deployment in history.obsolete { step.plans[deployment.id] = [.delete(deployment.address)] }
+    for deployment in history.obsolete {
+      step.plans[deployment.id] = [.delete(deployment.objectReference)]
+    }
     return step
   }
 
@@ -37,7 +39,7 @@ extension MarathonSnapshot {
     }
     for collection in [WatchedCollection.workloads, .services, .claims] {
       for object in cache.objects(of: collection) where !object.isBeingDeleted {
-        let address = collection.address(of: object.name)
+        let address = collection.objectReference(of: object.name)
         guard let id = object.appID, !isNeeded(address, by: id) else { continue }
         writes[id, default: []].append(.delete(address))
       }
@@ -48,7 +50,7 @@ extension MarathonSnapshot {
       guard let task = cache.object(of: .taskPods, named: name).flatMap(AppTask.init),
         task.state != .killing, hasScaledDown(task.app)
       else { continue }
-      writes[task.app, default: []].append(.delete(task.address))
+      writes[task.app, default: []].append(.delete(task.objectReference))
     }
     return writes
   }
@@ -58,7 +60,7 @@ extension MarathonSnapshot {
   private func isNeeded(_ address: APIObjectReference, by id: PathID) -> Bool {
     guard let workload = workloads[id] else { return false }
     return address.kind == "PersistentVolumeClaim"
-      || workload.objects.contains { $0.address == address }
+      || workload.objects.contains { $0.objectReference == address }
   }
 
   private func hasScaledDown(_ id: PathID) -> Bool {

@@ -58,7 +58,7 @@ struct MarathonSnapshot {
     guard let stored = cache.object(of: .history, named: deployment.id),
       stored["status"] != deployment.status
     else { return [] }
-    return [.replaceStatus(deployment.address, deployment.status, observed: stored)]
+    return [.replaceStatus(deployment.objectReference, deployment.status, observed: stored)]
   }
 }
 

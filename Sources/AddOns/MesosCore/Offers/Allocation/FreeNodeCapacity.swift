@@ -4,9 +4,9 @@ import Objects
 /// The capacity of a node that is not used by pods, tasks or offers.
 struct FreeNodeCapacity {
   let node: ObjectMeta
-  private(set) var free: Resources
+  private(set) var free: OfferResources
   private var podsLeft: Int64
-  private var offered = Resources.zero
+  private var offered = OfferResources.zero
   /// Whether a pod that reserves capacity for an offer is being deleted. New offers wait until its
   /// capacity is free, because they would otherwise become smaller and smaller.
   private var isReleasing = false
@@ -17,7 +17,7 @@ struct FreeNodeCapacity {
     now: WallTime
   ) -> [FreeNodeCapacity] {
     var capacities = cluster.openNodes.mapValues { meta, info in
-      FreeNodeCapacity(node: meta, free: Resources(info.allocatable), podsLeft: info.podsMax)
+      FreeNodeCapacity(node: meta, free: OfferResources(info.allocatable), podsLeft: info.podsMax)
     }
     for pod in pods where pod.isBound { capacities[pod.info.node]?.subtract(pod.requests) }
     for task in frameworks.flatMap(\.tasks.values) where !task.status.isTerminal {
@@ -43,7 +43,7 @@ struct FreeNodeCapacity {
     }.sorted { $0.node.name < $1.node.name }
   }
 
-  private mutating func subtract(_ resources: Resources) {
+  private mutating func subtract(_ resources: OfferResources) {
     free -= resources
     podsLeft -= 1
   }

@@ -10,7 +10,7 @@ extension FrameworkInfo {
     self.init(name: name, user: user, role: role, failoverSeconds: Int64(seconds))
   }
 
-  var recordData: JSONValue {
+  var configMapData: JSONValue {
     [
       "version": "1", "name": .string(name), "user": .string(user), "role": .string(role),
       "failoverSeconds": .string("\(failoverSeconds)"),

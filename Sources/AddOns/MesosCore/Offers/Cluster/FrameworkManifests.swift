@@ -9,8 +9,8 @@ struct FrameworkManifests {
 
   func configMapWrite(of info: FrameworkInfo) -> APIWrite {
     .apply(
-      WatchedCollection.records.address(of: framework),
-      ["metadata": metadata(), "data": info.recordData], manager: "offers")
+      WatchedCollection.records.objectReference(of: framework),
+      ["metadata": metadata(), "data": info.configMapData], manager: "offers")
   }
 
   /// Returns the write that creates a pod that only reserves capacity. Its image does not exist, so
@@ -27,7 +27,7 @@ struct FrameworkManifests {
       "priorityClassName": .string(OffersObjectNames.offerPriorityClass),
     ]
     return .create(
-      WatchedCollection.pods.address(of: offer.id, in: OffersObjectNames.ownNamespace),
+      WatchedCollection.pods.objectReference(of: offer.id, in: OffersObjectNames.ownNamespace),
       ["metadata": metadata(), "spec": pinnedPodSpec(spec, to: offer.node)])
   }
 
@@ -35,7 +35,7 @@ struct FrameworkManifests {
     let variables = ([(name: "MESOS_TASK_ID", value: task.id)] + program.environment).map {
       name, value -> JSONValue in ["name": .string(name), "value": escapingVariables(value)]
     }
-    let limits = Resources(memoryBytes: task.resources.memoryBytes)
+    let limits = OfferResources(memoryBytes: task.resources.memoryBytes)
     let container: JSONValue = [
       "name": "task", "image": .string(program.image ?? defaultImage),
       "imagePullPolicy": program.alwaysPulls ? "Always" : "IfNotPresent",
@@ -48,7 +48,7 @@ struct FrameworkManifests {
       "terminationGracePeriodSeconds": .integer(program.graceSeconds),
     ]
     return .create(
-      WatchedCollection.pods.address(of: task.podName, in: OffersObjectNames.taskNamespace),
+      WatchedCollection.pods.objectReference(of: task.podName, in: OffersObjectNames.taskNamespace),
       ["metadata": metadata(task: task.id), "spec": pinnedPodSpec(spec, to: task.node)])
   }
 

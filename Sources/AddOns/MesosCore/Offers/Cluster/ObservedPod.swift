@@ -28,10 +28,10 @@ struct ObservedPod {
     return isOurs ? meta.labels[OffersObjectNames.frameworkLabel] : nil
   }
 
-  var address: APIObjectReference {
-    WatchedCollection.pods.address(of: meta.name, in: meta.namespace)
+  var objectReference: APIObjectReference {
+    WatchedCollection.pods.objectReference(of: meta.name, in: meta.namespace)
   }
-  var requests: Resources { Resources(info.requirements.requests) }
+  var requests: OfferResources { OfferResources(info.requirements.requests) }
   var isBound: Bool { !info.node.isEmpty }
   /// Whether this is an ordinary pod that waits for the scheduler.
   var isWaiting: Bool { framework == nil && !isBound && !info.isGated }

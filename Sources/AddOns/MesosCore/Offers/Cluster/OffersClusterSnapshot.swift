@@ -12,7 +12,7 @@ struct OffersClusterSnapshot {
   private(set) var openNodes: [String: (meta: ObjectMeta, facts: NodeSummary)] = [:]
   /// The total resources of all nodes that are schedulable or have tasks. The frameworks' shares
   /// are fractions of this total.
-  private(set) var pool = Resources.zero
+  private(set) var pool = OfferResources.zero
   private let cache: ControllerCache
 
   init(_ cache: ControllerCache) {
@@ -32,7 +32,7 @@ struct OffersClusterSnapshot {
       let isTainted = info.taints.contains { $0.effect != .preferNoSchedule }
       let isOpen = info.isReady && !info.isUnschedulable && !isTainted
       if isOpen { openNodes[meta.name] = (meta, info) }
-      if isOpen || busy.contains(meta.name) { pool += Resources(info.allocatable) }
+      if isOpen || busy.contains(meta.name) { pool += OfferResources(info.allocatable) }
     }
   }
 

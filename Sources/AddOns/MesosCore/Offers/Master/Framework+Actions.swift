@@ -86,23 +86,24 @@ extension Framework {
     return launched
   }
 
-  private func validate(_ task: TaskInfo, within remaining: Resources, on node: String)
-    throws(CallError) -> TaskSpec
+  private func validate(_ task: TaskInfo, within remaining: OfferResources, on node: String)
+    throws(SchedulerCallError) -> TaskSpec
   {
     let spec = try task.spec.get()
     guard tasks[task.reference.id] == nil else {
-      throw CallError("another task of this framework already has this task_id")
+      throw SchedulerCallError("another task of this framework already has this task_id")
     }
     guard task.reference.node ?? node == node else {
-      throw CallError("the task's agent_id must be \(node), the agent of the accepted offer")
+      throw SchedulerCallError(
+        "the task's agent_id must be \(node), the agent of the accepted offer")
     }
     guard remaining.covers(spec.resources) else {
-      throw CallError(
+      throw SchedulerCallError(
         "the task requests more resources (\(spec.resources)) than remain in the offer (\(remaining))"
       )
     }
     guard tasks.count < OfferLimits.tasksMax else {
-      throw CallError(
+      throw SchedulerCallError(
         "the framework has reached the limit of \(OfferLimits.tasksMax) tasks; "
           + "terminated tasks count until you acknowledge their status updates")
     }

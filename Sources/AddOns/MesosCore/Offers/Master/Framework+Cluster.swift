@@ -50,7 +50,7 @@ extension Framework {
       if let spec = task.launch {
         writes[task.podName] = manifests.podCreationWrite(of: task, running: spec)
       } else if let pod = manifests.cluster.taskPods[task.podName], task.shouldDeletePod(pod) {
-        writes[task.podName] = .delete(pod.address)
+        writes[task.podName] = .delete(pod.objectReference)
       }
     }
     return writes

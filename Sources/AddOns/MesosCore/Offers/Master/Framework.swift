@@ -15,7 +15,7 @@ struct Framework {
   var offers: [Offer] = []
   var tasks: [String: MesosTask] = [:]
   /// The resources that the framework has declined, by node.
-  var filters: [String: (resources: Resources, expiry: WallTime)] = [:]
+  var filters: [String: (resources: OfferResources, expiry: WallTime)] = [:]
   /// The events to send at the end of the next reconciliation.
   var events: [SchedulerEvent] = []
 

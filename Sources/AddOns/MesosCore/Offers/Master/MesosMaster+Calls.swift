@@ -12,9 +12,10 @@ extension MesosMaster {
     _ body: Bytes, as call: CallID, from user: String, streamID: String?, now: WallTime
   ) {
     let deadline = now.adding(seconds: OfferLimits.replySeconds)
-    do throws(CallError) {
+    do throws(SchedulerCallError) {
       guard hasRecovered else {
-        throw CallError("the Mesos scheduler API is still starting; try again", status: 503)
+        throw SchedulerCallError(
+          "the Mesos scheduler API is still starting; try again", status: 503)
       }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):
@@ -48,9 +49,11 @@ extension MesosMaster {
     effects += [.send(stream, events: [event]), .endStream(stream)]
   }
 
-  private mutating func register(_ info: FrameworkInfo, now: WallTime) throws(CallError) -> String {
+  private mutating func register(_ info: FrameworkInfo, now: WallTime) throws(SchedulerCallError)
+    -> String
+  {
     guard frameworks.count < OfferLimits.frameworksMax else {
-      throw CallError(
+      throw SchedulerCallError(
         "the limit of \(frameworks.count) frameworks has been reached; remove one with TEARDOWN",
         status: 429)
     }
@@ -62,7 +65,7 @@ extension MesosMaster {
 
   private mutating func subscribe(
     _ id: String, with info: FrameworkInfo, on call: CallID, now: WallTime
-  ) throws(CallError) {
+  ) throws(SchedulerCallError) {
     let known = try framework(id, for: info.user)
     let streamID = random.uniqueDNSLabel(after: "stream")
     effects.append(.beginStream(call, streamID: streamID))
@@ -76,21 +79,23 @@ extension MesosMaster {
 
   /// Returns the framework's stream, and throws unless the caller is its subscriber.
   private func subscriberStream(of id: String, named streamID: String?, for user: String)
-    throws(CallError) -> CallID
+    throws(SchedulerCallError) -> CallID
   {
     guard let subscription = try framework(id, for: user)?.subscription else {
-      throw CallError("the framework \(id) is not subscribed; call SUBSCRIBE first", status: 403)
+      throw SchedulerCallError(
+        "the framework \(id) is not subscribed; call SUBSCRIBE first", status: 403)
     }
     guard subscription.streamID == streamID else {
-      throw CallError("the Mesos-Stream-Id header must match the latest SUBSCRIBE response")
+      throw SchedulerCallError(
+        "the Mesos-Stream-Id header must match the latest SUBSCRIBE response")
     }
     return subscription.call
   }
 
-  private func framework(_ id: String, for user: String) throws(CallError) -> Framework? {
+  private func framework(_ id: String, for user: String) throws(SchedulerCallError) -> Framework? {
     guard let framework = frameworks[id] else { return nil }
     guard framework.info.user == user else {
-      throw CallError("the framework \(id) belongs to another user", status: 403)
+      throw SchedulerCallError("the framework \(id) belongs to another user", status: 403)
     }
     return framework
   }

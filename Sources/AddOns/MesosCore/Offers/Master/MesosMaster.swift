@@ -149,10 +149,10 @@ public struct MesosMaster: Controller {
     }
     for (name, pod) in [cluster.reservations, cluster.taskPods].joined()
     where !desired.contains(name) && !pod.meta.isBeingDeleted {
-      writes[name] = .delete(pod.address)
+      writes[name] = .delete(pod.objectReference)
     }
     for id in cluster.records.keys where frameworks[id] == nil {
-      writes[id] = .delete(WatchedCollection.records.address(of: id))
+      writes[id] = .delete(WatchedCollection.records.objectReference(of: id))
     }
     return writes
   }

@@ -9,7 +9,7 @@ struct MesosTask {
   let id: String
   let podName: String
   let node: String
-  let resources: Resources
+  let resources: OfferResources
   let placementDeadline: WallTime
   /// The spec of the task's pod while the pod has not been created yet; otherwise nil.
   var launch: TaskSpec?

@@ -12,7 +12,7 @@ struct Offer {
   let id: String
   let node: String
   let nodeLabels: [String: String]
-  let resources: Resources
+  let resources: OfferResources
   let expiry: WallTime
   var stage = Stage.reserving
 

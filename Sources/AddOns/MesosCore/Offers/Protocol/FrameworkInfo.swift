@@ -12,7 +12,7 @@ struct FrameworkInfo: Equatable {
 }
 
 extension FrameworkInfo {
-  init(_ info: MessageField, user: String) throws(CallError) {
+  init(_ info: MessageField, user: String) throws(SchedulerCallError) {
     let roles = try info["roles"].readRepeated() + [info["role"]]
     self.init(
       name: try info["name"].readName(), user: user,

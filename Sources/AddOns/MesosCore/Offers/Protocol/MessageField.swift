@@ -1,9 +1,9 @@
 import JSON
 
 /// A reader for a part of a Mesos message in JSON.
-typealias MessageField = JSONReader<CallError>
+typealias MessageField = JSONReader<SchedulerCallError>
 
-extension CallError: JSONReaderError {
+extension SchedulerCallError: JSONReaderError {
   init(path: String, expected: String) { self.init("\(path) must be \(expected)") }
 }
 
@@ -13,9 +13,9 @@ extension MessageField {
 
   private static let emptyValues: [JSONValue] = [.null, false, "", [], [:], ["value": ""]]
 
-  func error(_ message: String) -> CallError { CallError("\(path) \(message)") }
+  func error(_ message: String) -> SchedulerCallError { SchedulerCallError("\(path) \(message)") }
 
-  func readName() throws(CallError) -> String {
+  func readName() throws(SchedulerCallError) -> String {
     guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {
       throw expectationError("a string of 1 to \(OfferLimits.nameBytesMax) bytes")
     }
@@ -23,10 +23,10 @@ extension MessageField {
   }
 
   /// Reads an identifier, which Mesos writes as `{"value": "..."}`.
-  func readID() throws(CallError) -> String { try self["value"].readName() }
+  func readID() throws(SchedulerCallError) -> String { try self["value"].readName() }
 
   /// Reads a non-negative number. Protobuf's JSON mapping allows it to be written as a string.
-  func readNumber() throws(CallError) -> Double {
+  func readNumber() throws(SchedulerCallError) -> Double {
     guard let number = Double(value.string ?? value.text()), number.isFinite, number >= 0 else {
       throw expectationError("a non-negative number")
     }
@@ -34,13 +34,13 @@ extension MessageField {
   }
 
   /// Reads a duration, and rounds it up to seconds.
-  func readSeconds(default fallback: Int64) throws(CallError) -> Int64 {
+  func readSeconds(default fallback: Int64) throws(SchedulerCallError) -> Int64 {
     guard isSet else { return fallback }
     return Int64(min(try readNumber(), Double(OfferLimits.secondsMax)).rounded(.up))
   }
 
   /// Reads a repeated field, which is empty if it is not set.
-  func readRepeated() throws(CallError) -> [Self] { isSet ? try list() : [] }
+  func readRepeated() throws(SchedulerCallError) -> [Self] { isSet ? try list() : [] }
 }
 
 extension JSONValue {

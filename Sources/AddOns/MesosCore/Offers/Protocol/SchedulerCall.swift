@@ -22,12 +22,12 @@ enum SchedulerCall {
     case request
   }
 
-  init(parsing body: Bytes, from user: String) throws(CallError) {
+  init(parsing body: Bytes, from user: String) throws(SchedulerCallError) {
     let call: MessageField
     do {
       call = MessageField(try JSONValue(parsing: body))
     } catch {
-      throw CallError("the request body is not valid JSON: \(error)")
+      throw SchedulerCallError("the request body is not valid JSON: \(error)")
     }
     switch try call["type"].readName() {
     case "SUBSCRIBE":
@@ -45,12 +45,12 @@ enum SchedulerCall {
 }
 
 extension SchedulerCall.Action {
-  fileprivate init(_ type: String, _ body: MessageField) throws(CallError) {
+  fileprivate init(_ type: String, _ body: MessageField) throws(SchedulerCallError) {
     switch type {
     case "ACCEPT", "DECLINE":
       let offers = try body["offer_ids"].readRepeated()
       self = .accept(
-        offers: try offers.map { id throws(CallError) in try id.readID() },
+        offers: try offers.map { id throws(SchedulerCallError) in try id.readID() },
         tasks: try Self.tasksToLaunch(of: body["operations"]),
         refuseSeconds: try body["filters"]["refuse_seconds"].readSeconds(default: 5))
     case "REVIVE": self = .revive
@@ -61,11 +61,14 @@ extension SchedulerCall.Action {
     case "RECONCILE": self = .reconcile(try body["tasks"].readRepeated().map(TaskReference.init))
     case "REQUEST": self = .request
     default:
-      throw CallError("the call \(type) is not supported; run 'keelson help offers' for details")
+      throw SchedulerCallError(
+        "the call \(type) is not supported; run 'keelson help offers' for details")
     }
   }
 
-  private static func tasksToLaunch(of operations: MessageField) throws(CallError) -> [TaskInfo] {
+  private static func tasksToLaunch(of operations: MessageField) throws(SchedulerCallError)
+    -> [TaskInfo]
+  {
     var tasks: [TaskInfo] = []
     for operation in try operations.readRepeated() {
       guard operation["type"].value == "LAUNCH" else {

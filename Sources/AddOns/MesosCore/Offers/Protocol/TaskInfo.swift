@@ -8,7 +8,7 @@ struct TaskReference {
 }
 
 extension TaskReference {
-  init(_ task: MessageField) throws(CallError) {
+  init(_ task: MessageField) throws(SchedulerCallError) {
     id = try task["task_id"].readID()
     node = try [task["agent_id"], task["slave_id"]].first(where: \.isSet)?.readID()
   }
@@ -19,10 +19,10 @@ struct TaskInfo {
   let reference: TaskReference
   /// The spec, or the reason why the task is invalid. An invalid task gets TASK_ERROR without
   /// affecting the other tasks of its call.
-  let spec: Result<TaskSpec, CallError>
+  let spec: Result<TaskSpec, SchedulerCallError>
 
-  init(_ task: MessageField) throws(CallError) {
+  init(_ task: MessageField) throws(SchedulerCallError) {
     reference = try TaskReference(task)
-    spec = Result { () throws(CallError) in try TaskSpec(task) }
+    spec = Result { () throws(SchedulerCallError) in try TaskSpec(task) }
   }
 }

@@ -3,7 +3,7 @@ import JSON
 
 /// The program of a task, and the resources that it gets.
 struct TaskSpec {
-  let resources: Resources
+  let resources: OfferResources
   let image: String?
   let alwaysPulls: Bool
   /// If the command is empty, the image's entry point runs.
@@ -20,9 +20,9 @@ struct TaskSpec {
     "container.mesos.image.appc",
   ]
 
-  init(_ task: MessageField) throws(CallError) {
+  init(_ task: MessageField) throws(SchedulerCallError) {
     try Self.checkSupport(of: task)
-    resources = try Resources(list: task["resources"])
+    resources = try OfferResources(list: task["resources"])
     guard resources != .zero else { throw task["resources"].error("must request cpus or mem") }
 
     let docker = task["container"]["docker"]
@@ -31,7 +31,7 @@ struct TaskSpec {
     alwaysPulls = docker["force_pull_image"].isSet
     (command, arguments) = try Self.commandLine(task["command"], isDocker: docker.isSet)
     environment = try task["command"]["environment"]["variables"].readRepeated().map {
-      variable throws(CallError) in
+      variable throws(SchedulerCallError) in
       (try variable["name"].readName(), try variable["value"].string())
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
@@ -41,7 +41,7 @@ struct TaskSpec {
     graceSeconds = Int64(min(max(seconds.rounded(.up), 1), Double(OfferLimits.secondsMax)))
   }
 
-  private static func checkSupport(of task: MessageField) throws(CallError) {
+  private static func checkSupport(of task: MessageField) throws(SchedulerCallError) {
     for path in unsupported {
       let field = path.split(byte: ".").reduce(task) { $0[String($1)] }
       if field.isSet {
@@ -54,12 +54,13 @@ struct TaskSpec {
     }
   }
 
-  private static func commandLine(_ command: MessageField, isDocker: Bool) throws(CallError)
+  private static func commandLine(_ command: MessageField, isDocker: Bool)
+    throws(SchedulerCallError)
     -> ([String], [String])
   {
     let program = command["value"]
     guard command["shell"].value == false else { return (["sh", "-c", try program.string()], []) }
-    let words = try command["arguments"].readRepeated().map { word throws(CallError) in
+    let words = try command["arguments"].readRepeated().map { word throws(SchedulerCallError) in
       try word.string()
     }
     guard program.isSet else { return ([], words) }

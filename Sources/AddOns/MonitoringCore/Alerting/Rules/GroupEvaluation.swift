@@ -50,7 +50,7 @@ public struct GroupEvaluation: Sendable {
     let maximum = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
     let limit = group.limit > 0 ? min(group.limit, maximum) : maximum
     guard vector.count <= limit else { throw RuleFailure.tooMany(vector.count, limit: limit) }
-    var budget = ByteBudget()
+    var budget = RuleResultByteBudget()
     guard rule.isAlerting else {
       let added = rule.labels.overridden(by: [Labels.metricName: rule.name])
       let values = vector.map { ($0.labels.overridden(by: added), $0.samples[0].value) }
@@ -69,7 +69,7 @@ public struct GroupEvaluation: Sendable {
 
   private func makeAlert(
     named name: String, _ rule: MonitoringRule.CompiledRule, for series: TimeSeries,
-    query: @escaping Template.Querier, budget: inout ByteBudget
+    query: @escaping Template.Querier, budget: inout RuleResultByteBudget
   ) throws -> Alert {
     try budget.consume(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
     let value = series.samples[0].value
@@ -118,7 +118,7 @@ public struct GroupEvaluation: Sendable {
 }
 
 /// The remaining bytes for the labels, annotations and links of one rule's results.
-private struct ByteBudget {
+private struct RuleResultByteBudget {
   private var bytesLeft = RuleFailure.mebibytesMax << 20
 
   mutating func consume(_ bytes: Int) throws(RuleFailure) {

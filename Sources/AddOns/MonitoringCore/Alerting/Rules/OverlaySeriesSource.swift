@@ -6,7 +6,7 @@ struct OverlaySeriesSource: SeriesSource {
   private let stored: any SeriesSource
   private let time: Int64
   /// The new values, by the metric's name and then by series.
-  private var fresh: [String: [Labels: Double]] = [:]
+  private var overlayValues: [String: [Labels: Double]] = [:]
 
   init(stored: any SeriesSource, time: Int64) {
     self.stored = stored
@@ -15,16 +15,16 @@ struct OverlaySeriesSource: SeriesSource {
 
   /// The new samples, which have not been stored yet.
   var samples: [(labels: Labels, sample: Sample)] {
-    fresh.valuesByKey.flatMap(\.sortedByKey).map { ($0, Sample(time: time, value: $1)) }
+    overlayValues.valuesByKey.flatMap(\.sortedByKey).map { ($0, Sample(time: time, value: $1)) }
   }
 
   mutating func set(_ labels: Labels, to value: Double) {
-    fresh[labels[Labels.metricName], default: [:]][labels] = value
+    overlayValues[labels[Labels.metricName], default: [:]][labels] = value
   }
 
   /// Marks series as stale, unless a rule sets their value before or after this call.
   mutating func markStale(_ series: [Labels]) {
-    for labels in series where fresh[labels[Labels.metricName]]?[labels] == nil {
+    for labels in series where overlayValues[labels[Labels.metricName]]?[labels] == nil {
       set(labels, to: Sample.staleMarker)
     }
   }
@@ -54,7 +54,7 @@ struct OverlaySeriesSource: SeriesSource {
     guard times.contains(time) else { return [:] }
     let ofName = matchers.filter { $0.name == Labels.metricName }
     var found: [Labels: Sample] = [:]
-    for (name, values) in fresh where ofName.allSatisfy({ $0.accepts(name) }) {
+    for (name, values) in overlayValues where ofName.allSatisfy({ $0.accepts(name) }) {
       for (labels, value) in values where matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) {
         found[labels] = Sample(time: time, value: value)
       }

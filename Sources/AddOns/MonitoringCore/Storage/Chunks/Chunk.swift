@@ -12,12 +12,12 @@ struct Chunk {
   private var count = 0
   private var firstTime: Int64 = 0
   private var lastTime: Int64 = 0
-  private var closedRuns: [RepeatedTimeDelta] = []
-  private var run = RepeatedTimeDelta()
+  private var closedTimeDeltas: [RepeatedTimeDelta] = []
+  private var currentTimeDelta = RepeatedTimeDelta()
   private var values = ChunkBitWriter()
 
   private struct RepeatedTimeDelta {
-    var step: Int64 = 0
+    var delta: Int64 = 0
     var count = 0
   }
 
@@ -39,20 +39,20 @@ struct Chunk {
   }
 
   private mutating func addTimeDelta(_ step: Int64) {
-    if step != run.step {
-      if run.count > 0 { closedRuns.append(run) }
-      run = RepeatedTimeDelta(step: step)
+    if step != currentTimeDelta.delta {
+      if currentTimeDelta.count > 0 { closedTimeDeltas.append(currentTimeDelta) }
+      currentTimeDelta = RepeatedTimeDelta(delta: step)
     }
-    run.count += 1
+    currentTimeDelta.count += 1
   }
 
   /// Writes nothing if the chunk is empty.
   func write(to buffer: inout ByteBuffer) {
     guard count > 0 else { return }
     var body = ByteBuffer()
-    body.write(number: closedRuns.count + 1)
-    for run in closedRuns + [run] {
-      body.write(number: run.step)
+    body.write(number: closedTimeDeltas.count + 1)
+    for run in closedTimeDeltas + [currentTimeDelta] {
+      body.write(number: run.delta)
       body.write(number: run.count)
     }
     values.copy(to: &body)
@@ -71,13 +71,13 @@ struct Chunk {
       let last = first + Int64(try reader.readNumber(atMost: timeMax))
       var body = FieldReader(try reader.readLengthPrefixed())
       guard times.overlaps(first...last) else { continue }
-      let runs = [RepeatedTimeDelta(step: first, count: 1)] + (try readTimeDeltas(from: &body))
+      let runs = [RepeatedTimeDelta(delta: first, count: 1)] + (try readTimeDeltas(from: &body))
       var values = ChunkBitReader(body.rest)
       var codec = ValueCodec()
       var time: Int64 = 0
       for run in runs {
         for _ in 0..<run.count {
-          time &+= run.step
+          time &+= run.delta
           let value = try codec.decode(from: &values)
           if times.contains(time) { samples.append(Sample(time: time, value: value)) }
         }
@@ -90,7 +90,7 @@ struct Chunk {
   {
     try reader.readList { reader throws(FormatError) in
       let step = try reader.readNumber(atMost: timeMax)
-      return RepeatedTimeDelta(step: Int64(step), count: try reader.readNumber(atMost: samplesMax))
+      return RepeatedTimeDelta(delta: Int64(step), count: try reader.readNumber(atMost: samplesMax))
     }
   }
 }

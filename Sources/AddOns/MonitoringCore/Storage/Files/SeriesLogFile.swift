@@ -21,7 +21,7 @@ struct SeriesLogFile {
   var byteCount: Int { durableBytes + unwritten.count }
   var isDurable: Bool { unwritten.isEmpty }
 
-  mutating func append(_ batch: LogBatch) {
+  mutating func append(_ batch: WALSampleBatch) {
     if byteCount == 0 { unwritten.write(FileHeader().encoded) }
     batch.write(to: &unwritten)
   }

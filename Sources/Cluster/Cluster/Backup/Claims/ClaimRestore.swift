@@ -42,7 +42,7 @@ struct ClaimRestore {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
     }
     let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     try await access.withStore { store in
       let transfer = try await ClaimTransfer(
         claims, to: values.nonEmptyText("node"), access: access, store: store, steps: steps)

@@ -23,7 +23,7 @@ struct ClaimTransfer {
   }
 
   let items: [ClaimMove]
-  private let access: StoreAccess
+  private let access: StoreClientFactory
   private let store: HostStore
   private let steps: StepPrinter
   private let id = Hex.encode(SecureRandom.bytes(8))
@@ -33,7 +33,7 @@ struct ClaimTransfer {
 
   /// If `node` is nil, each claim stays on its node.
   init(
-    _ claims: [ClaimName], to node: String?, access: StoreAccess, store: HostStore,
+    _ claims: [ClaimName], to node: String?, access: StoreClientFactory, store: HostStore,
     steps: StepPrinter
   )
     async throws

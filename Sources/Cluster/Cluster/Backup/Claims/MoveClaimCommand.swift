@@ -18,7 +18,7 @@ extension Command {
       throw InvalidFlagError("--node is required")
     }
     try plan.requireControlPlane()
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     let steps = StepPrinter()
     try await access.withStore { store in
       func makeTransfer(of claims: [ClaimName]) async throws -> ClaimTransfer {

@@ -43,7 +43,7 @@ struct ClusterAvailabilityCheck {
     // member has the restored data.
     let localEndpoints = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
     let store = HostStore(
-      try StoreAccess(plan: plan, directory: directory, loop: loop).client(localEndpoints))
+      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client(localEndpoints))
     // The reads fail without a quorum.
     let isServing = try? await store.runAndClose {
       for host in try await store.records().hostList.hosts where host.roles.contains(.node) {

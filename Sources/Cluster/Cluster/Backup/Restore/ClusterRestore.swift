@@ -18,15 +18,15 @@ struct ClusterRestore {
   var requiresNode = false
 
   /// Returns after the cluster is ready.
-  func run() async throws -> RestoreTarget {
+  func run() async throws -> RestoredHostConfiguration {
     do { return try await restore() } catch let rejection as RestoreRejection {
       throw CommandError(
         "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }
   }
 
-  private func restore() async throws -> RestoreTarget {
-    let initialStart = try makeClusterStart(isStoreOnly: false)
+  private func restore() async throws -> RestoredHostConfiguration {
+    let initialStart = try makeClusterStarter(isStoreOnly: false)
     try initialStart.runPreflightChecks()
     let lock = try initialStart.acquireLock()
     let existing = try existingPlan()
@@ -36,7 +36,7 @@ struct ClusterRestore {
     guard existing == nil || existing?.token == archive.manifest.cluster else {
       throw RestoreRejection.otherCluster
     }
-    let target = try RestoreTarget(
+    let target = try RestoredHostConfiguration(
       archive, existing: existing, isNewHost: observed.isNewHost, values: values,
       directory: directory)
     if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
@@ -66,10 +66,11 @@ struct ClusterRestore {
   }
 
   private func perform(
-    _ step: RestoreStep, target: RestoreTarget, store: StoreDataRestore, existing: ClusterPlan?,
+    _ step: RestoreStep, target: RestoredHostConfiguration, store: StoreDataRestore,
+    existing: ClusterPlan?,
     lock: borrowing FileDescriptor
   ) async throws {
-    let start = try makeClusterStart(isStoreOnly: target.plan.isStoreOnly)
+    let start = try makeClusterStarter(isStoreOnly: target.plan.isStoreOnly)
     switch step {
     case .confirm: try askForConfirmation()
     case .prepareStore:
@@ -79,13 +80,13 @@ struct ClusterRestore {
     case .writeJournal(let journal):
       try Files.update(directory.restoreJournalFile, to: Bytes(journal.json.text() + "\n"))
     case .installFiles:
-      try RestoredFiles(archive: archive, target: target, directory: directory, steps: steps)
+      try BackupFileRestorer(archive: archive, target: target, directory: directory, steps: steps)
         .install()
       try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
         .install()
     case .replaceStore: try store.replaceMemberData()
     case .updateHosts:
-      try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, start: start) }?
+      try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, starter: start) }?
         .run()
     case .startCluster:
       let plan = try await start.run(holding: try lock.duplicate())
@@ -99,7 +100,7 @@ struct ClusterRestore {
     }
   }
 
-  private func makeClusterStart(isStoreOnly: Bool) throws -> ClusterStarter {
+  private func makeClusterStarter(isStoreOnly: Bool) throws -> ClusterStarter {
     var flags = FlagSet(command: "")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
@@ -121,7 +122,7 @@ struct ClusterRestore {
   /// Returns the revision of this host's running member, if there is one.
   private func currentRevision(of existing: ClusterPlan?) async -> Int64? {
     guard let existing, !existing.members.isEmpty,
-      let client = try? StoreAccess(plan: existing, directory: directory, loop: loop)
+      let client = try? StoreClientFactory(plan: existing, directory: directory, loop: loop)
         .client(existing.members.map(\.clientURL), timeout: .seconds(1))
     else { return nil }
     let revision = try? await client.status().header?.revision

@@ -14,14 +14,15 @@ import StoreClient
 struct HostListRestore {
   let plan: ClusterPlan
   let hosts: RestoredHosts
-  let start: ClusterStarter
+  let starter: ClusterStarter
 
-  private var directory: ClusterDirectory { start.directory }
+  private var directory: ClusterDirectory { starter.directory }
 
   func run() async throws {
-    try await start.prepareCertificates(plan, isNew: false)
+    try await starter.prepareCertificates(plan, isNew: false)
     try await startMember()
-    try await StoreAccess(plan: plan, directory: directory, loop: start.loop).withStore { store in
+    try await StoreClientFactory(plan: plan, directory: directory, loop: starter.loop).withStore {
+      store in
       try await updateHosts(in: store)
       try await deleteOrphanedPods(in: store)
       try await updateCAs(in: store)
@@ -46,8 +47,8 @@ struct HostListRestore {
       }
     }
     try directory.withFilesLocked { try files.write(table, of: plan) }
-    try await start.startSupervisor(plan)
-    let readiness = ClusterReadiness(plan: plan, directory: directory, loop: start.loop)
+    try await starter.startSupervisor(plan)
+    let readiness = ClusterReadiness(plan: plan, directory: directory, loop: starter.loop)
     for member in plan.members { try await readiness.awaitProcess(member.name) }
   }
 
@@ -62,7 +63,7 @@ struct HostListRestore {
       try await store.commit(records.hosts.writes(repeatingRemovalOf: hosts.history))
     }
     let removed = stored.hosts.filter { hosts.history.removed.contains($0.uid) }.map(\.name)
-    start.steps.printStep(
+    starter.steps.printStep(
       "hosts",
       "\(hosts.localHost.name) runs the only store member"
         + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
@@ -78,7 +79,7 @@ struct HostListRestore {
     }
     for pod in orphans { try await store.objects.delete(pod: pod, graceSeconds: 0) }
     if !orphans.isEmpty {
-      start.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes")
+      starter.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes")
     }
   }
 
@@ -88,7 +89,7 @@ struct HostListRestore {
     var restored = stored
     if let localCAs = try SharedCAs.load(in: directory), localCAs.generation > stored.generation {
       restored = localCAs
-      start.steps.printStep("CAs", "kept this host's CAs, which are newer than the backup")
+      starter.steps.printStep("CAs", "kept this host's CAs, which are newer than the backup")
     }
     restored.generation = RestorePlan.caGeneration(
       after: restored.generation, at: Machine.wallTime())

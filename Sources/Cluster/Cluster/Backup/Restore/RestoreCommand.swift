@@ -51,7 +51,7 @@ extension Command {
     let claims = try ClaimRestore(values)
     let source = try UnverifiedBackupFile.open(values.operands[0], values: values, steps: steps)
     if values.boolean("rehearse") {
-      let result = try RehearsalProcess.run(source, printsSteps: true)
+      let result = try TestRestoreProcess.run(source, printsSteps: true)
       try result.requirePassed()
       steps.printHeading("The rehearsal passed: \(result.message).")
       return 0
@@ -80,7 +80,7 @@ extension Command {
   }
 }
 
-extension RestoreTarget {
+extension RestoredHostConfiguration {
   fileprivate func nextStepsLines(_ archive: BackupArchive, in directory: ClusterDirectory)
     -> [String]
   {

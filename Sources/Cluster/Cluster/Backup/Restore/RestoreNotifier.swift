@@ -15,7 +15,7 @@ struct RestoreNotifier {
   let loop: EventLoop
 
   /// Returns when to notify the servers again, or nil if none is left.
-  func notifyReplacedServers() async throws -> Duration? {
+  func notifyPreRestoreServers() async throws -> Duration? {
     let plan = try ClusterPlan.readExisting(in: directory)
     let membership = try plan.requireMembership()
     let saved = try PreRestoreServers(in: directory)

@@ -10,7 +10,7 @@ import NetworkModel
 /// The checks of the host and its network that run before a restore changes anything.
 struct RestorePreflight {
   let archive: BackupArchive
-  let target: RestoreTarget
+  let target: RestoredHostConfiguration
   let directory: ClusterDirectory
   let loop: EventLoop
 

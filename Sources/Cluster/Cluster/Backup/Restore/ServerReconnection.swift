@@ -120,7 +120,7 @@ struct ServerReconnection {
     guard !plan.members.isEmpty, !plan.otherEndpoints.isEmpty else { return nil }
     let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     return try await access.withStore(plan.otherEndpoints) { try await $0.memberPlan(for: host) }
   }
 

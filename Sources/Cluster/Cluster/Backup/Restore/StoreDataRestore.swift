@@ -11,10 +11,10 @@ struct StoreDataRestore {
   let directory: ClusterDirectory
   let steps: StepPrinter
 
-  private var existingKeyPath: String { "\(directory.path)/\(RestoredFiles.encryptionKey)" }
+  private var existingKeyPath: String { "\(directory.path)/\(BackupFileRestorer.encryptionKey)" }
 
   var isEncrypted: Bool {
-    Files.exists(existingKeyPath) || archive.clusterFiles[RestoredFiles.encryptionKey] != nil
+    Files.exists(existingKeyPath) || archive.clusterFiles[BackupFileRestorer.encryptionKey] != nil
   }
 
   /// The space for the extracted snapshot and for each member's data, with a margin.
@@ -27,7 +27,7 @@ struct StoreDataRestore {
     // If it cannot be removed, the next restore replaces it.
     defer { try? Files.removeTree(temporaryKey) }
     var keyFile = Files.exists(existingKeyPath) ? existingKeyPath : nil
-    if keyFile == nil, let key = archive.clusterFiles[RestoredFiles.encryptionKey] {
+    if keyFile == nil, let key = archive.clusterFiles[BackupFileRestorer.encryptionKey] {
       try Files.update(temporaryKey, to: key)
       keyFile = temporaryKey
     }

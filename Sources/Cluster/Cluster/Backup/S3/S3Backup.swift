@@ -18,7 +18,7 @@ struct S3Backup {
       return nil
     }
     self.location = location
-    client = try S3Client(S3Flags.accessSettings(values))
+    client = try S3Client(S3Flags.connectionSettings(values))
   }
 
   /// Writes the archive to a temporary file and uploads it. If the URL is a prefix, a timestamped

@@ -12,7 +12,7 @@ import Transport
 /// Sends signed requests to S3-compatible storage, and retries them after temporary failures. Every
 /// call blocks.
 struct S3Client {
-  private let access: S3ConnectionSettings
+  private let connectionSettings: S3ConnectionSettings
   private let connections: RegistryConnections
   private let proxies = HTTPProxySettings(environment: Machine.environmentValue)
   private let caFile: MemoryFile?
@@ -49,7 +49,7 @@ struct S3Client {
   private static let documentBytesMax = 16 << 20
 
   init(_ access: S3ConnectionSettings) throws {
-    self.access = access
+    self.connectionSettings = access
     caFile = try access.certificateAuthority.map(MemoryFile.init)
     connections = RegistryConnections(
       trustedFile: caFile.map { $0.descriptor.procPath }, timeout: Self.timeout)
@@ -107,7 +107,9 @@ struct S3Client {
           failures < Self.firstContactAttemptsMax || hasResponded.withLock({ $0 })
         else { throw error }
         if failures == Self.firstContactAttemptsMax {
-          printError("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
+          printError(
+            "Warning: requests to \(connectionSettings.endpoint) are failing; retrying for 5 minutes"
+          )
         }
         let requested = (error as? ErrorResponse)?.retryAfter ?? .zero
         guard requested <= Self.retryPeriod else { throw error }
@@ -119,7 +121,7 @@ struct S3Client {
 
   /// Runs `body`, and converts its errors to a message that names the operation and the fix.
   func withErrorContext<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
-    let subject = "cannot \(operation) (endpoint \(access.endpoint))"
+    let subject = "cannot \(operation) (endpoint \(connectionSettings.endpoint))"
     do {
       return try body()
     } catch let error as CommandError {
@@ -127,7 +129,8 @@ struct S3Client {
     } catch let error as ErrorResponse {
       // Some messages repeat the access key ID, and nodes can read the errors of scheduled backups.
       let detail = [error.document["Code"], error.document["Message"]].compactMap(\.self)
-        .joined(separator: ": ").replacing(bytes: access.accessKeyID, with: "ACCESS_KEY_ID")
+        .joined(separator: ": ").replacing(
+          bytes: connectionSettings.accessKeyID, with: "ACCESS_KEY_ID")
       throw CommandError(
         "\(subject): HTTP \(error.status) \(detail.filter { !$0.isNewline }.prefix(300))",
         advice: Self.advice(for: error))
@@ -149,9 +152,10 @@ struct S3Client {
   ) throws -> Value {
     var request = request
     if request.method == "PUT" { request.bodyMD5 = Digest.hash(request.body, .md5) }
-    let url = try URL(request.url(access))
-    let signed = request.signedFields(host: url.authority, access: access, now: Machine.wallTime())
-    {
+    let url = try URL(request.url(connectionSettings))
+    let signed = request.signedFields(
+      host: url.authority, access: connectionSettings, now: Machine.wallTime()
+    ) {
       Digest.hash($0, .sha256)
     }
     var fields = HeaderFields()
@@ -167,7 +171,8 @@ struct S3Client {
         let document = S3XMLDocument(try Self.readBody(of: response))
         let region = response.fields["x-amz-bucket-region"]?.text ?? document["Region"]
         throw ErrorResponse(
-          status: status, document: document, region: region == access.region ? nil : region,
+          status: status, document: document,
+          region: region == connectionSettings.region ? nil : region,
           retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime()))
       }
       return try read(response)

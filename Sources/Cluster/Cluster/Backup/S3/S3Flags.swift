@@ -37,7 +37,7 @@ enum S3Flags {
     return location
   }
 
-  static func accessSettings(_ values: FlagValues) throws -> S3ConnectionSettings {
+  static func connectionSettings(_ values: FlagValues) throws -> S3ConnectionSettings {
     guard let id = firstEnvironmentValue("AWS_ACCESS_KEY_ID"),
       let secret = firstEnvironmentValue("AWS_SECRET_ACCESS_KEY")
     else {

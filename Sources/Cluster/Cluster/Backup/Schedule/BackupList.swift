@@ -15,15 +15,15 @@ struct BackupList {
     try addLocalBackups(directory: directory.backups)
     if let plan = try ClusterPlan.read(directory), plan.roles.isServer {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
-      let record = backup.savedSchedule().record
+      let record = backup.savedSchedule().backupStatus
       if let last = record.lastSuccess { last.omittedVolumes?.warn(about: last.location) }
       if let failure = record.lastFailure, !backup.isRunning {
         printError("Warning: the last backup failed at \(failure.time.rfc3339): \(failure.message)")
       }
-      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+      let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
       let settings = try await StoredBackupSettings(from: access).settings
       if let path = settings.directory { try addLocalBackups(directory: path) }
-      if let s3 = settings.s3 { try addS3Backups(s3.location, access: s3.access) }
+      if let s3 = settings.s3 { try addS3Backups(s3.location, access: s3.connectionSettings) }
     }
     isComplete = true
   }

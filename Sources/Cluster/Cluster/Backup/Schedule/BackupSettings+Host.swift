@@ -18,7 +18,7 @@ extension BackupSettings {
 
   /// Throws if the backup would be unencrypted although the store may be encrypted. A host without
   /// a member has no store encryption key, so it queries the store hosts.
-  func requireEncryptionIfStoreEncrypted(_ access: StoreAccess) async throws {
+  func requireEncryptionIfStoreEncrypted(_ access: StoreClientFactory) async throws {
     guard passphrase == nil, access.plan.members.isEmpty else { return }
     let plan = access.plan
     let endpoint = HealthEndpoint(directory: access.directory, loop: access.loop)

@@ -14,7 +14,7 @@ struct StoredBackupSettings {
 
   /// Falls back to a serializable read if the store has no quorum, because backups are most
   /// important in that situation.
-  init(from access: StoreAccess) async throws {
+  init(from access: StoreClientFactory) async throws {
     let entry = try await access.withStore { store in
       var request = RangeRequest(key: Self.key)
       if let response = try? await store.client.range(request) { return response.kvs.first }
@@ -31,7 +31,7 @@ struct StoredBackupSettings {
   }
 
   /// Throws if the stored settings have changed since they were read.
-  func save(to access: StoreAccess) async throws {
+  func save(to access: StoreClientFactory) async throws {
     let request = TxnRequest(
       put: Bytes(settings.json.text()), at: Self.key, ifModRevision: revision)
     let response = try await access.withStore { try await $0.client.txn(request) }

@@ -61,7 +61,7 @@ struct BackupSettingsFlags {
       guard interval == .zero || BackupSettings.intervals.contains(interval) else {
         throw InvalidFlagError("--rehearsal-interval: must be 0, or between 1m and 8784h")
       }
-      settings.rehearsalInterval = .seconds(interval.components.seconds)
+      settings.testRestoreInterval = .seconds(interval.components.seconds)
     }
     if values.isGiven("at") {
       settings.minuteOfDay = try values.nonEmptyText("at").map(minuteOfDay)
@@ -127,7 +127,9 @@ struct BackupSettingsFlags {
   static func summary(_ settings: BackupSettings, directory: ClusterDirectory) throws -> String {
     let usesStoreKey = try settings.passphrase == nil && directory.storeKey() != nil
     func onOffText(_ isOn: Bool) -> String { isOn ? "on" : "off" }
-    let s3 = settings.s3.map { "\($0.location) at \($0.access.endpoint) (\($0.access.region))" }
+    let s3 = settings.s3.map {
+      "\($0.location) at \($0.connectionSettings.endpoint) (\($0.connectionSettings.region))"
+    }
     let time = settings.minuteOfDay.map {
       "\(WallTime(milliseconds: Int64($0) * 60_000).rfc3339.dropFirst(11).prefix(5)) UTC"
     }
@@ -145,7 +147,8 @@ struct BackupSettingsFlags {
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
       [
         "Rehearsal:",
-        settings.rehearsalInterval == .zero ? "off" : "every \(settings.rehearsalInterval.goText)",
+        settings.testRestoreInterval == .zero
+          ? "off" : "every \(settings.testRestoreInterval.goText)",
       ],
     ])
   }
@@ -179,7 +182,7 @@ struct BackupSettingsFlags {
     guard let location = try S3Flags.parseLocation(url)?.appending("") else {
       throw InvalidFlagError("--s3: expected a URL such as s3://BUCKET/PREFIX")
     }
-    let access = try S3Flags.accessSettings(values)
+    let access = try S3Flags.connectionSettings(values)
     _ = try S3Client(access).list(location)
     if access.sessionToken != nil {
       printError(

@@ -8,7 +8,7 @@ extension Command {
   public static let backups = Command(
     CommandTable(
       program: "keelson backups", summary: "List and configure scheduled backups.",
-      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled, RehearsalProcess.command],
+      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled, TestRestoreProcess.command],
       defaultVerb: "list"),
     name: "backups")
 
@@ -28,7 +28,7 @@ extension Command {
     guard values.operands.count == 1, let location = try S3Flags.parseLocation(operand) else {
       throw InvalidFlagError("expected no argument, or one URL such as s3://BUCKET/PREFIX")
     }
-    try list.addS3Backups(location, access: S3Flags.accessSettings(values))
+    try list.addS3Backups(location, access: S3Flags.connectionSettings(values))
     return 0
   }
 
@@ -40,7 +40,7 @@ extension Command {
     return flags
   } runOnCluster: { values, plan, directory, loop in
     try plan.requireControlPlane()
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     var stored = try await StoredBackupSettings(from: access)
     let old = stored.settings
     try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
@@ -71,10 +71,10 @@ extension Command {
     if let success = try await backup.run(isForced: true) {
       printOutput(
         "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
-      let record = backup.savedSchedule().record
+      let record = backup.savedSchedule().backupStatus
       if record.isPaused { BackupSettings.warnBackupsArePaused() }
       success.omittedVolumes?.warn(about: "the backup")
-      if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
+      if record.lastTestRestore?.outcome == .failed { try record.lastTestRestore?.requirePassed() }
       for reason in success.omittedData {
         printError("Warning: the backup does not contain \(reason)")
       }

@@ -15,7 +15,9 @@ struct ScheduledBackup {
   let loop: EventLoop
   var steps: StepPrinter?
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
   private var stateFile: String { directory.run + "/backup-schedule.json" }
   private var lockFile: String { directory.run + "/backup.lock" }
   private var series: BackupSeries { plan.backupSeries(.scheduled) }
@@ -40,14 +42,14 @@ struct ScheduledBackup {
       // Record a failure if volumes could not be copied, so that another host retries. That host
       // may be able to reach their nodes.
       await lastRun.recordResult(hasSucceeded: success?.omittedVolumes?.failure == nil)
-      await writeStatusToStore(schedule.record)
+      await writeStatusToStore(schedule.backupStatus)
       return success
     } catch {
       schedule.recordFailure("\(error)", now: Machine.wallTime())
       // The disk may be full. The original error is more important than this one.
       try? save(schedule)
       await lastRun.recordResult(hasSucceeded: false)
-      await writeStatusToStore(schedule.record)
+      await writeStatusToStore(schedule.backupStatus)
       throw error
     }
   }
@@ -64,7 +66,7 @@ struct ScheduledBackup {
     var schedule = savedSchedule()
     _ = schedule.decideAction(stored.settings, revision: stored.revision, now: Machine.wallTime())
     try save(schedule)
-    await writeStatusToStore(schedule.record)
+    await writeStatusToStore(schedule.backupStatus)
   }
 
   /// Whether a backup is running. The saved state cannot distinguish that from an interruption.
@@ -73,7 +75,7 @@ struct ScheduledBackup {
   /// Returns this host's saved schedule state, or a new state if the file is missing or corrupt.
   func savedSchedule() -> BackupSchedule {
     let saved = BackupSchedule(try? JSONValue(parsing: Files.read(stateFile)))
-    if let saved, saved.record.host == plan.hostName { return saved }
+    if let saved, saved.backupStatus.host == plan.hostName { return saved }
     let interval = BackupSettings().interval
     return BackupSchedule(
       HostBackupStatus(host: plan.hostName, interval: interval, since: Machine.wallTime()))
@@ -121,7 +123,7 @@ struct ScheduledBackup {
       try save(schedule)
       let source = try UnverifiedBackupFile(
         path: path, name: path, passphrase: settings.backupPassphrase)
-      let result = try RehearsalProcess.run(source, printsSteps: false)
+      let result = try TestRestoreProcess.run(source, printsSteps: false)
       steps?.printStep("rehearsal", "\(result.outcome.rawValue): \(result.message)")
       schedule.recordTestRestore(result)
     }
@@ -170,7 +172,9 @@ struct ScheduledBackup {
     _ archive: BackupArchive, _ settings: BackupSettings, _ retention: inout BackupRetention
   ) throws -> String? {
     guard let destination = settings.s3 else { return nil }
-    let (client, prefix) = (try S3Client(destination.access), destination.location.appending(""))
+    let (client, prefix) = (
+      try S3Client(destination.connectionSettings), destination.location.appending("")
+    )
     let object = prefix.appending(BackupDirectory.fileName(of: archive.name))
     try client.upload(archive.name, to: object, steps: steps)
     guard settings.prunesS3 else { return object.description }

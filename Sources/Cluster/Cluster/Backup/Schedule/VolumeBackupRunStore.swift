@@ -9,13 +9,13 @@ import StoreClient
 /// backup does little harm.
 struct VolumeBackupRunStore {
   private(set) var last: VolumeBackupRun?
-  private let access: StoreAccess
+  private let access: StoreClientFactory
   private var revision: Int64 = 0
   private var ownRun: VolumeBackupRun?
 
   private static let key = Bytes(VolumeBackupRun.key)
 
-  init(access: StoreAccess) {
+  init(access: StoreClientFactory) {
     self.access = access
   }
 

@@ -28,7 +28,7 @@ struct VolumeBackup {
 
   func write(to writer: BackupWriter, endpoints: [String]) async throws -> VolumeIndex {
     try plan.requireControlPlane()
-    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     var connected: [String: StoredObject] = [:]
     let objects = try await access.withStore(endpoints) { store in
       // Use only connected nodes. If this cluster was restored from a backup, a disconnected node

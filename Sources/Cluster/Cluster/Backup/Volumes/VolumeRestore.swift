@@ -15,7 +15,9 @@ struct VolumeRestore {
   let loop: EventLoop
   let steps: StepPrinter
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
   private var staging: String { directory.run + "/restored-volumes" }
 
   private typealias Placement = (volume: VolumeIndex.Volume, node: String)

@@ -12,14 +12,14 @@ import StoreServer
 
 /// Performs the steps of a `MultiHostConversionPlan` for `keelson init --convert`.
 struct ClusterConversionRunner {
-  private let start: ClusterStarter
+  private let starter: ClusterStarter
   private let old: ClusterPlan
-  private var directory: ClusterDirectory { start.directory }
+  private var directory: ClusterDirectory { starter.directory }
 
   private static let fixedFlags = ["pki", "static-pods", "runtime", "cluster-cidr", "dual-stack"]
 
   init(start: ClusterStarter) throws {
-    self.start = start
+    self.starter = start
     old = try ClusterPlan.readExisting(in: start.directory)
     if old.membership != nil {
       try withCommandErrors(try HostSetupPlan(start.directory).requireNoCluster)
@@ -41,21 +41,21 @@ struct ClusterConversionRunner {
     let plan = try old.asFirstHost(host, values)
     if let problem = plan.routingProblems.first { throw problem }
     try HostPreflight(plan: plan, directory: directory).run(towards: nil, changing: old)
-    try await plan.requireUnusedAPIAddress(loop: start.loop)
-    let stop = ClusterStopper(plan: old, directory: directory, steps: start.steps)
+    try await plan.requireUnusedAPIAddress(loop: starter.loop)
+    let stop = ClusterStopper(plan: old, directory: directory, steps: starter.steps)
     for step in steps {
       switch step {
       case .stopAllButStore: try stop.stopAllButStore()
       case .copyStore: try await copyStoreData(to: plan, stop)
       case .createSharedCAs: try plan.createSharedCAs(in: directory)
       case .savePlan: try save(plan)
-      case .start: _ = try await start.run(holding: try lock.duplicate())
+      case .start: _ = try await starter.run(holding: try lock.duplicate())
       case .deleteNodes(let names): try await deleteNodes(names, in: plan)
       case .deleteOldMembers:
         for member in old.members { try Files.removeTree(directory.dataPath(of: member.name)) }
       }
     }
-    HostChangeRunner(start: start).printAddOnAdvice(of: plan)
+    HostChangeRunner(starter: starter).printAddOnAdvice(of: plan)
     return try ClusterPlan.readExisting(in: directory)
   }
 
@@ -75,8 +75,8 @@ struct ClusterConversionRunner {
     return observed
   }
 
-  private func makeStoreAccess(to plan: ClusterPlan) -> StoreAccess {
-    StoreAccess(plan: plan, directory: directory, loop: start.loop)
+  private func makeStoreAccess(to plan: ClusterPlan) -> StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: starter.loop)
   }
 
   private func copyStoreData(to plan: ClusterPlan, _ stop: ClusterStopper) async throws {
@@ -97,7 +97,7 @@ struct ClusterConversionRunner {
     // An interrupted conversion may have left an older copy.
     try Files.removeTree(directory.dataPath(of: member.name))
     let outcome = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
-    start.steps.printStep("member \(member.name)", "\(outcome.keys) keys copied")
+    starter.steps.printStep("member \(member.name)", "\(outcome.keys) keys copied")
   }
 
   /// Returns a snapshot that includes the store's last write. It retries, because expiring leases
@@ -142,7 +142,7 @@ struct ClusterConversionRunner {
     try await makeStoreAccess(to: plan).withStore { store in
       for name in names {
         try await store.commit([.deleteNode(name: name)])
-        start.steps.printStep("node \(name)", "removed")
+        starter.steps.printStep("node \(name)", "removed")
       }
     }
   }

@@ -14,26 +14,27 @@ import StoreClient
 /// Performs the steps of a `HostReconfigurationPlan` at the beginning of `keelson up`, which then
 /// issues the certificates, adds the store member and starts the components.
 struct HostChangeRunner {
-  let start: ClusterStarter
+  let starter: ClusterStarter
 
-  private var directory: ClusterDirectory { start.directory }
-  private var loop: EventLoop { start.loop }
+  private var directory: ClusterDirectory { starter.directory }
+  private var loop: EventLoop { starter.loop }
 
   func run() async throws {
     var request = HostReconfigurationPlan.Request(
-      address: start.change.address, roles: start.change.roles)
+      address: starter.change.address, roles: starter.change.roles)
     guard let plan = try ClusterPlan.read(directory), let membership = plan.membership else {
-      guard request != HostReconfigurationPlan.Request() || start.change.apiAddress != nil else {
+      guard request != HostReconfigurationPlan.Request() || starter.change.apiAddress != nil else {
         return
       }
       throw CommandError(
         "--address, --api-address and --roles require a host of a multi-host cluster",
         advice: "see 'keelson help host-changes'")
     }
-    if start.change.apiAddress != nil, start.server == nil { try plan.requireControlPlane() }
-    request.hasToken = start.change.token != nil
-    request.forcesNewCluster = start.forcesNewCluster
-    request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true
+    if starter.change.apiAddress != nil, starter.server == nil { try plan.requireControlPlane() }
+    request.hasToken = starter.change.token != nil
+    request.forcesNewCluster = starter.forcesNewCluster
+    request.changesAPIAddress =
+      starter.change.apiAddress.map { $0 != membership.apiAddress } == true
     do {
       try await perform(
         HostReconfigurationPlan.steps(for: request, observeHost(plan, membership)), on: plan)
@@ -79,7 +80,7 @@ struct HostChangeRunner {
       case .stopComponents(let host):
         try await stopComponents(of: plan, for: try updatedPlan(plan, to: host))
       case .stopNode:
-        try ClusterStopper(plan: plan, directory: directory, steps: start.steps).stopNode()
+        try ClusterStopper(plan: plan, directory: directory, steps: starter.steps).stopNode()
       case .save(var host):
         host.generation = max(host.generation, record?.generation ?? 0)
         try Files.replace(directory.clusterFile, with: try updatedPlan(plan, to: host).encoded)
@@ -92,7 +93,7 @@ struct HostChangeRunner {
   private func updatedPlan(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
     var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
     membership.updateAPISettings(api: plan.membership?.api)
-    if let address = start.change.apiAddress { membership.apiAddress = address }
+    if let address = starter.change.apiAddress { membership.apiAddress = address }
     membership.servers = plan.membership?.servers ?? HostList()
     var changed = plan
     changed.setMembership(membership)
@@ -103,7 +104,7 @@ struct HostChangeRunner {
     let preflight = HostPreflight(plan: new, directory: directory)
     // Prefer a peer that is reachable without a router. While the hosts move to another subnet,
     // some are still listed with their old addresses.
-    let peers = start.forcesNewCluster ? [] : new.otherServers(with: .controlPlane).map(\.address)
+    let peers = starter.forcesNewCluster ? [] : new.otherServers(with: .controlPlane).map(\.address)
     let peer = try peers.first { try preflight.nonLocalPeerProblems($0).isEmpty } ?? peers.first
     try preflight.run(towards: peer, changing: old)
     guard let membership = new.membership, let address = APIVirtualIP(membership)?.address,
@@ -123,13 +124,13 @@ struct HostChangeRunner {
   }
 
   private func printHostChange(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
-    start.steps.printStep(
+    starter.steps.printStep(
       "host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
-    if let address = start.change.apiAddress, address != old.membership?.apiAddress {
-      start.steps.printStep("API virtual IP", address.map { "\($0)" } ?? "none")
+    if let address = starter.change.apiAddress, address != old.membership?.apiAddress {
+      starter.steps.printStep("API virtual IP", address.map { "\($0)" } ?? "none")
     }
-    if !isRegistered, start.server == nil {
-      start.steps.printStep("", "on every other host, run: keelson up --server \(host.address)")
+    if !isRegistered, starter.server == nil {
+      starter.steps.printStep("", "on every other host, run: keelson up --server \(host.address)")
     }
     if host.address != old.membership?.host.address { printAddOnAdvice(of: old) }
     let members = old.otherServers(with: .store).count + (host.roles.contains(.store) ? 1 : 0)
@@ -155,9 +156,9 @@ struct HostChangeRunner {
     let response: JSONValue
     do {
       response = try await BootstrapClient(directory: directory, loop: loop)
-        .requestHostChange(to: host, token: start.change.token, plan)
+        .requestHostChange(to: host, token: starter.change.token, plan)
     } catch let error as CommandError
-      where error.cause == .connectionFailed && start.change.roles == nil
+      where error.cause == .connectionFailed && starter.change.roles == nil
     {
       throw CommandError(
         error.message,
@@ -176,8 +177,9 @@ struct HostChangeRunner {
   private func updateHostRecord(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     // Prefer the other members, because this host's member exits when it is removed.
     let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
-    return try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore(endpoints)
-    {
+    return try await StoreClientFactory(plan: plan, directory: directory, loop: loop).withStore(
+      endpoints
+    ) {
       try await $0.changeHost(to: host, in: plan, historyIn: directory, loop: loop)
     }
   }
@@ -185,10 +187,10 @@ struct HostChangeRunner {
   /// Deletes or labels the Node of a server whose roles have changed. Its components are running.
   func updateNode(of plan: ClusterPlan) async throws {
     guard let host = plan.membership?.host, host.generation > 0, host.roles.isServer else { return }
-    try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
+    try await StoreClientFactory(plan: plan, directory: directory, loop: loop).withStore { store in
       if !host.roles.contains(.node) {
         try await store.commit([.deleteNode(name: host.name)])
-      } else if host.roles.contains(.controlPlane), start.change.roles != nil {
+      } else if host.roles.contains(.controlPlane), starter.change.roles != nil {
         try await ControlPlaneLabel(loop: loop).add(toNode: host.name, store.objects)
       }
     }
@@ -246,7 +248,7 @@ struct HostChangeRunner {
       paths.append(Self.fileDeletedLast(of: .store, host, in: directory))
     }
     try directory.withFilesLocked { for path in paths { try Files.removeTree(path) } }
-    start.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
+    starter.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
   }
 
   /// Returns the file that is deleted last when a role is removed. If it still exists, the next

@@ -32,7 +32,8 @@ extension HostStore {
     if desired.roles.subtracting(current.roles).contains(.store),
       desired.generation <= current.generation
     {
-      try await requireAllMembersUp(StoreAccess(plan: plan, directory: directory, loop: loop))
+      try await requireAllMembersUp(
+        StoreClientFactory(plan: plan, directory: directory, loop: loop))
     }
     if current.roles.contains(.store) { try await changeMember(of: current, to: desired) }
     if dropped.contains(.controlPlane) {
@@ -60,7 +61,7 @@ extension HostStore {
 
   /// Throws if a member is down, because the store can add a member only while all members are
   /// running.
-  private func requireAllMembersUp(_ access: StoreAccess) async throws {
+  private func requireAllMembersUp(_ access: StoreClientFactory) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))
       guard (try? await store.runAndClose { try await store.client.status() }) == nil else {

@@ -28,7 +28,7 @@ actor HostAgent: LoopActor {
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
   private var lastErrors: [Job: String] = [:]
-  private var standby = AddOnFailoverDecider()
+  private var addOnFailover = AddOnFailoverDecider()
   /// The jobs that were triggered since they last started.
   private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
@@ -124,14 +124,15 @@ actor HostAgent: LoopActor {
     case .settings: return try await applySettings()
     case .removal: return try await stopHostIfRemoved()
     case .restoreNotice:
-      return try await RestoreNotifier(directory: directory, loop: loop).notifyReplacedServers()
+      return try await RestoreNotifier(directory: directory, loop: loop).notifyPreRestoreServers()
     case .servingCheck:
       return try await ClusterAvailabilityCheck(directory: directory, loop: loop).checkAndRecord()
     case .standbyMonitor:
-      var decision = standby
-      defer { standby = decision }
-      return try await StandbyMonitor(directory: directory, loop: loop, logger: logger).reconcile(
-        &decision)
+      var decision = addOnFailover
+      defer { addOnFailover = decision }
+      return try await MonitoringFailoverJob(directory: directory, loop: loop, logger: logger)
+        .reconcile(
+          &decision)
     case .processes:
       let plan = try ClusterPlan.readExisting(in: directory)
       let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
@@ -167,7 +168,8 @@ actor HostAgent: LoopActor {
   /// Watches the store. Returns when its members have changed, which requires a new client.
   private func watchStore() async throws {
     let plan = try ClusterPlan.readExisting(in: directory)
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    let store = HostStore(
+      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
     do { try await watchStore(store.client, from: try await store.records(), plan) } catch {
       await store.client.close()
       throw error
@@ -201,7 +203,8 @@ actor HostAgent: LoopActor {
   private func watchJoinTokens() async throws -> Duration? {
     let plan = try ClusterPlan.readExisting(in: directory)
     guard plan.roles.contains(.controlPlane) else { return nil }
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    let store = HostStore(
+      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
     do {
       let prefix = Bytes(HostStore.tokensPrefix)
       let revision = try await store.client.range(RangeRequest(prefix: prefix)).header?.revision

@@ -202,7 +202,7 @@ struct BootstrapClient {
     ) { try TLSContext(settings) }
   }
 
-  func callAnyServer(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
+  func callAnyServer(_ call: BootstrapMethod, _ body: JSONValue, _ plan: ClusterPlan) async throws
     -> JSONValue
   {
     let tls = try hostTLSContext(plan)
@@ -218,7 +218,7 @@ struct BootstrapClient {
   }
 
   private func send(
-    _ call: BootstrapCall, _ body: JSONValue, to host: String, _ tls: TLSContext,
+    _ call: BootstrapMethod, _ body: JSONValue, to host: String, _ tls: TLSContext,
     connectTimeout: Duration? = nil
   ) async throws -> JSONValue {
     let endpoint = "\(host):\(HostMembership.hostAgentPort)"

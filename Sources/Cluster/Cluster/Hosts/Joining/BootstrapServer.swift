@@ -13,7 +13,7 @@ import Transport
 
 /// The calls of a bootstrap server. Each is a JSON POST to `/v1/NAME`, and an error is `{"error":
 /// TEXT}`.
-enum BootstrapCall: String {
+enum BootstrapMethod: String {
   /// Returns the CA to any client. The client verifies it against the fingerprint in its join
   /// token.
   case discover
@@ -60,11 +60,11 @@ struct BootstrapServer: Sendable {
     if request.path == HealthEndpoint.path {
       return await HealthEndpoint(directory: directory, loop: loop).respond(to: request)
     }
-    guard acceptsJoins || request.path == Bytes(BootstrapCall.restored.path) else {
+    guard acceptsJoins || request.path == Bytes(BootstrapMethod.restored.path) else {
       return (.notFound, ["error": "this is not a control plane host"])
     }
     guard request.method == "POST", request.path.hasPrefix("/v1/"),
-      let call = BootstrapCall(rawValue: request.path.dropFirst(4).text),
+      let call = BootstrapMethod(rawValue: request.path.dropFirst(4).text),
       let body = try? JSONValue(parsing: request.body)
     else { return (.notFound, ["error": "this port serves only keelson join"]) }
     do { return (.ok, try await handle(call, body, from: request.peer)) } catch {
@@ -80,12 +80,13 @@ struct BootstrapServer: Sendable {
   }
 
   private func handle(
-    _ call: BootstrapCall, _ body: JSONValue, from client: HTTPPeer
+    _ call: BootstrapMethod, _ body: JSONValue, from client: HTTPPeer
   ) async throws -> JSONValue {
     let peer = client.identity
     let plan = try ClusterPlan.readExisting(in: directory)
     let membership = try plan.requireMembership()
-    return try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
+    return try await StoreClientFactory(plan: plan, directory: directory, loop: loop).withStore {
+      store in
       switch call {
       case .discover:
         return [
@@ -208,7 +209,7 @@ struct BootstrapServer: Sendable {
     Host, JoinTokenRecord
   ) {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
-      let grant = try await store.joinTokenGrants()[token.id]
+      let grant = try await store.joinTokenRecords()[token.id]
     else { throw Rejection(message: JoinTokenRecord.unknownTokenMessage) }
     let version = body["version"]?.string ?? ""
     let validationError =

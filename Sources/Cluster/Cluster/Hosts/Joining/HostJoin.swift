@@ -5,14 +5,16 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// Adds this host's store member and control plane to a multi-host cluster, as `StartPlan` decides.
+/// Adds this host's store member and control plane to a multi-host cluster, as `HostStartPlan` decides.
 struct HostJoin {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: StepPrinter
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
 
   /// Throws if this host was removed, and registers it again if the store has lost its record. If
   /// the cluster does not respond promptly, the host agent does both later.

@@ -26,7 +26,7 @@ extension Command {
       plan = try await createCluster(values, start)
     }
     try await IngressOption(values)?.apply(
-      in: StoreAccess(plan: plan, directory: directory, loop: loop), steps: steps)
+      in: StoreClientFactory(plan: plan, directory: directory, loop: loop), steps: steps)
     let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
     if try values.roles() == .store {
       steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s.")

@@ -149,7 +149,7 @@ private struct JoinOperation {
 extension ClusterDirectory {
   /// Deletes the keys and certificates, except for the store encryption key that the user provides.
   func deleteKeys() throws {
-    for name in try Files.list(pki) where "pki/" + name != RestoredFiles.encryptionKey {
+    for name in try Files.list(pki) where "pki/" + name != BackupFileRestorer.encryptionKey {
       try Files.removeTree("\(pki)/\(name)")
     }
   }

@@ -56,7 +56,7 @@ extension Command {
     .forClusterCommand("keelson token list")
   } runOnCluster: { _, plan, directory, loop in
     let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-    let grants = try await tokens.makeHostStore().joinTokenGrants()
+    let grants = try await tokens.makeHostStore().joinTokenRecords()
     let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
       .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
     printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
@@ -73,7 +73,7 @@ extension Command {
     }
     let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
     for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
-      guard try await store.removeJoinTokenGrant(id: id) else {
+      guard try await store.removeJoinTokenRecord(id: id) else {
         throw CommandError(
           "join token \"\(id)\" not found",
           advice: "run 'keelson token list' to see the token IDs")
@@ -93,7 +93,7 @@ struct JoinTokenIssuer {
   func makeHostStore() throws -> HostStore {
     _ = try plan.requireMembership()
     try plan.requireControlPlane()
-    return HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    return HostStore(try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
   }
 
   /// Creates a token, and returns the `keelson join` command that uses it.
@@ -114,7 +114,7 @@ struct JoinTokenIssuer {
         grant.replaced = .init(
           name: name, uid: try await store.records().allHosts(historyIn: directory)[name]?.uid)
       }
-      try await store.addJoinTokenGrant(grant, id: token.id, seconds: time.components.seconds + 1)
+      try await store.addJoinTokenRecord(grant, id: token.id, seconds: time.components.seconds + 1)
       try await JoinTokenExpiryFile(directory).update(from: store)
     }
     // The token may be used before the cluster supervisor has opened the port.

@@ -15,7 +15,9 @@ struct HostSettingsUpdate {
   private let logger: Logger
 
   private var local: HostSettings { HostSettings(directory: directory) }
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var access: StoreClientFactory {
+    StoreClientFactory(plan: plan, directory: directory, loop: loop)
+  }
   private var bootstrap: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws {

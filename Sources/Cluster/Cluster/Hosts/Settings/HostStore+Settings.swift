@@ -8,7 +8,7 @@ import StoreClient
 
 /// The cluster settings as stored in the store. They contain registry credentials, so they are
 /// encrypted with the key that only control plane hosts have.
-struct SealedSettings: Hashable, Sendable {
+struct EncryptedClusterSettings: Hashable, Sendable {
   let id: String
   private let sealed: Bytes
 
@@ -63,7 +63,7 @@ extension HostStore {
       var settings = try records.settings?.decrypted(in: directory) ?? ClusterSettings()
       try change(&settings)
       settings.id = Hex.encode(SecureRandom.bytes(8))
-      let value = Bytes(try SealedSettings(settings, keyIn: directory).json.text())
+      let value = Bytes(try EncryptedClusterSettings(settings, keyIn: directory).json.text())
       let put = RequestOp(request: .put(PutRequest(key: ClusterRecords.settingsKey, value: value)))
       if try await commit([put], ifUnchangedSince: records) { return }
     }

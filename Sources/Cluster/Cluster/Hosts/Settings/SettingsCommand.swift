@@ -150,7 +150,7 @@ private struct SettingsCommandRunner {
     }
     try plan.requireControlPlane()
     (self.plan, self.directory, self.loop) = (plan, directory, loop)
-    store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+    store = HostStore(try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
   }
 
   func updateSettings(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws

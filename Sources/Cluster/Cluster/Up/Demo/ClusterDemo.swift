@@ -39,7 +39,7 @@ struct ClusterDemo {
   }
 
   func run() async throws {
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client()
     let access = DirectObjectClient(client: client)
     var timings = Timings()
     try await awaitReadyNodes(access)

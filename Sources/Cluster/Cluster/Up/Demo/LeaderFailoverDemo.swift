@@ -22,7 +22,7 @@ struct LeaderFailoverDemo {
         "cannot run the leader failover demo: the store has no leader",
         advice: "run 'keelson status' for details")
     }
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client(
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
     var writes = SequentialWriter()
     try await writes.run(client, until: 20)
@@ -83,7 +83,7 @@ struct LeaderFailoverDemo {
   }
 
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
-    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client(
+    let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client(
       [member.clientURL], timeout: .seconds(1))
     try await loop.pollUntil(within: ClusterDemo.timeout) {
       CommandError(

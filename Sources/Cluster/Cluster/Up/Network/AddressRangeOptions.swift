@@ -32,7 +32,7 @@ struct AddressRangeOptions {
         "--dual-stack=false: IPv6 cannot be disabled once it is enabled, "
           + "because Services may depend on it")
     }
-    guard IPStack.families.contains(.v6) else {
+    guard IPSysctls.families.contains(.v6) else {
       throw InvalidFlagError(
         "dual-stack requires IPv6 support in the kernel: boot the host without ipv6.disable=1")
     }

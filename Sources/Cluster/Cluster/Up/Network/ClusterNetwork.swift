@@ -14,7 +14,7 @@ struct ClusterNetwork {
   let hostAddress: IPv4Address
   let nodeRanges: [IPRange]
   /// The network namespaces, with the host's first. Empty for a cluster without nodes.
-  let sites: [NodeNetworkNamespace]
+  let networkNamespaces: [NodeNetworkNamespace]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
   private let directory: ClusterDirectory
@@ -56,7 +56,7 @@ struct ClusterNetwork {
     nodeRanges = plan.nodeRanges
     if let membership = plan.membership {
       (bridge, hostAddress) = (nil, membership.host.address)
-      sites = plan.nodes.map {
+      networkNamespaces = plan.nodes.map {
         NodeNetworkNamespace(
           index: 0, nodes: [$0], addresses: membership.addresses, namespace: nil, isExposed: true)
       }
@@ -73,10 +73,10 @@ struct ClusterNetwork {
     }
     guard let address = host.address.ipv4 else { preconditionFailure("IPv4 comes first") }
     (bridge, hostAddress) = (NodeBridge(layout), address)
-    sites = hostNodes.isEmpty ? [] : [host] + additional
+    networkNamespaces = hostNodes.isEmpty ? [] : [host] + additional
   }
 
-  var daemons: [Daemon] { sites.flatMap { [$0.proxy, $0.nameServer] } }
+  var daemons: [Daemon] { networkNamespaces.flatMap { [$0.proxy, $0.nameServer] } }
   var nameServer: IPAddress { hostNetwork.nameServer }
 
   var summary: String {
@@ -90,7 +90,7 @@ struct ClusterNetwork {
   }
 
   func networkNamespace(of node: String) -> NodeNetworkNamespace? {
-    sites.first { $0.nodes.contains(node) }
+    networkNamespaces.first { $0.nodes.contains(node) }
   }
 
   /// Returns whether any part of the network exists in the kernel, which is true from `create`
@@ -104,7 +104,7 @@ struct ClusterNetwork {
     guard let bridge else { return }
     try bridge.create(excluding: podRanges + serviceRanges)
     try bridge.mountHostNamespace(at: directory.hostNamespace)
-    for site in sites {
+    for site in networkNamespaces {
       if let namespace = site.namespace { try bridge.connect(node: site.index, at: namespace) }
     }
   }
@@ -116,7 +116,8 @@ struct ClusterNetwork {
 
   /// Stops haproxy and BIRD in each network namespace. The proxies must have exited.
   private func stopDaemons() throws {
-    for namespacePath in sites.compactMap(\.namespace) where Mounts.isMountPoint(namespacePath) {
+    for namespacePath in networkNamespaces.compactMap(\.namespace)
+    where Mounts.isMountPoint(namespacePath) {
       try Namespaces.withNamespace(network: namespacePath, IngressServer.removeHAProxy)
       try Namespaces.withNamespace(network: namespacePath) {
         Result(catching: BGPSpeaker.stopAndRemoveFiles)
@@ -133,15 +134,15 @@ struct ClusterNetwork {
   func remove() throws {
     try stopDaemons()
     guard let bridge else {
-      return sites.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState()
+      return networkNamespaces.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState()
     }
     if try exists(), try bridge.lookUpOwner() != .anotherCluster {
       // The rules and routes of the additional nodes are deleted with their namespaces.
       try ProxyKernelWriter.removeAllKernelState()
-      for site in sites.dropFirst() { try bridge.disconnect(node: site.index) }
+      for site in networkNamespaces.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
     }
-    for namespacePath in sites.compactMap(\.namespace) + [directory.hostNamespace] {
+    for namespacePath in networkNamespaces.compactMap(\.namespace) + [directory.hostNamespace] {
       try Mounts.removeTree(namespacePath)
     }
   }

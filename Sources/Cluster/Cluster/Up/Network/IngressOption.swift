@@ -41,7 +41,7 @@ struct IngressOption {
     }
   }
 
-  func apply(in store: StoreAccess, steps: StepPrinter) async throws {
+  func apply(in store: StoreClientFactory, steps: StepPrinter) async throws {
     let access = DirectObjectClient(client: try store.client())
     let view = try await access.readView(of: [], below: [IngressClasses.kind.collection.prefix])
     if let intent = try ingressClassIntent(in: view),

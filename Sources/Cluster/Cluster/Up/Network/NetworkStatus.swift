@@ -24,7 +24,7 @@ struct NetworkStatus {
   ) throws {
     summary = "\(network.summary), overlay \(overlay.rawValue)"
     for (daemon, readiness) in zip(network.daemons, readiness) {
-      let site = network.sites.first { $0.proxy.name == daemon.name }
+      let site = network.networkNamespaces.first { $0.proxy.name == daemon.name }
       daemons.append(
         Daemon(
           name: daemon.name, isProxy: site != nil, process: try processes.process(daemon.name),

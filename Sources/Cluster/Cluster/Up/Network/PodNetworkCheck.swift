@@ -40,8 +40,9 @@ struct PodNetworkCheck {
   /// Returns a description of the result, or nil if the host has no pod network. Throws if a
   /// connection still fails after `timeout`.
   func run(timeout: Duration) async throws -> String? {
-    guard let network = plan.activeNetwork(in: directory), let first = network.sites.first,
-      let last = network.sites.last
+    guard let network = plan.activeNetwork(in: directory),
+      let first = network.networkNamespaces.first,
+      let last = network.networkNamespaces.last
     else { return nil }
     if plan.nodeSettings.usesCNIPlugins { return "not tested, because CNI plugins provide it" }
     let lock = try Files.acquireLock(directory.run + "/network-check.lock")
@@ -64,7 +65,7 @@ struct PodNetworkCheck {
     } catch {
       result = .failure(error)
     }
-    for site in network.sites {
+    for site in network.networkNamespaces {
       try withNetworkNamespace(site) { try networks[site.index]?.removeAllPods() }
     }
     return try result.get()

@@ -13,7 +13,7 @@ import StoreClient
 /// Records the ports of this host's processes in a ConfigMap, so that no LoadBalancer Service on
 /// the nodes' addresses gets one of them.
 enum ReservedHostPorts {
-  static func publish(to store: StoreAccess) async throws {
+  static func publish(to store: StoreClientFactory) async throws {
     let plan = store.plan
     guard plan.roles.contains(.controlPlane), plan.controllerFlags[BalancerFlags.pool] == "nodes"
     else { return }

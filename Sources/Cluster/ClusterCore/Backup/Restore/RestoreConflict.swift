@@ -10,7 +10,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
   /// When this host last restored a backup.
   public var restored: WallTime?
   /// When this host last observed that its cluster had a quorum and a connected node.
-  public var lastServed: WallTime?
+  public var lastServingTime: WallTime?
   /// The address of the restored host that replaced this one. While it is set, this host must not
   /// start.
   public var replacedBy: IPv4Address?
@@ -26,7 +26,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
 
   public static let jsonDefaults = RestoreConflict()
   public static let jsonMembers: Members = [
-    .optional("restored", \.restored), .optional("lastServed", \.lastServed),
+    .optional("restored", \.restored), .optional("lastServed", \.lastServingTime),
     .optional("replacedBy", \.replacedBy), .optional("other", \.other),
     .optional("otherSeen", \.otherSeen),
   ]
@@ -49,18 +49,18 @@ public struct RestoreConflict: Hashable, JSONRecord {
   /// Returns whether this host's cluster has been serving since the time `restore`, in which case
   /// this host keeps running.
   public func wasClusterServing(since restore: WallTime, bug: LifecycleBug? = nil) -> Bool {
-    !bug.is(.restoreStopsServingCluster) && lastServed.map { $0 >= restore } == true
+    !bug.is(.restoreStopsServingCluster) && lastServingTime.map { $0 >= restore } == true
   }
 
   /// Records that the cluster has a quorum and a connected node. `uptime` is that of the server
   /// that has been running for the longest time.
   public mutating func recordClusterServing(uptime: Duration, restore: WallTime?, now: WallTime) {
     let age = restore.map { Duration.milliseconds(now.milliseconds - $0.milliseconds) }
-    if uptime >= min(age ?? Self.startupPeriod, Self.startupPeriod) { lastServed = now }
+    if uptime >= min(age ?? Self.startupPeriod, Self.startupPeriod) { lastServingTime = now }
   }
 
   /// Records the user's decision to run this host despite all earlier restores.
-  public mutating func ignoreRestore(now: WallTime) { (replacedBy, lastServed) = (nil, now) }
+  public mutating func ignoreRestore(now: WallTime) { (replacedBy, lastServingTime) = (nil, now) }
 
   // MARK: - Both clusters
 

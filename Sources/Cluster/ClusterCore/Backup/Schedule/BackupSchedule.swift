@@ -3,7 +3,7 @@ public import Base
 /// One host's state for scheduled backups, which decides when to take the next one. It is saved on
 /// the host, so that it also advances while the store rejects writes.
 public struct BackupSchedule: Hashable, JSONRecord {
-  public private(set) var record: HostBackupStatus
+  public private(set) var backupStatus: HostBackupStatus
   /// The store revision of the settings that the last attempt used.
   private var settingsRevision: Int64 = 0
   /// The path of a verified backup that has not been uploaded yet.
@@ -32,7 +32,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
   private static let clockTolerance = Duration.seconds(60)
 
   public init(_ record: HostBackupStatus) {
-    self.record = record
+    self.backupStatus = record
   }
 
   /// Applies the current settings, and returns the action to take now. `lastRun` is the last backup
@@ -42,20 +42,20 @@ public struct BackupSchedule: Hashable, JSONRecord {
     after lastRun: VolumeBackupRun? = nil
   ) -> Action {
     let isChanged = revision != settingsRevision
-    if settings.isEnabled, record.interval == nil { record.since = now }
-    record.interval = settings.isEnabled ? settings.interval : nil
-    if record.isPaused, !settings.isPaused { isOutdated = true }
-    record.isPaused = settings.isPaused
-    if settings.rehearsalInterval == .zero { record.lastRehearsal = nil }
+    if settings.isEnabled, backupStatus.interval == nil { backupStatus.since = now }
+    backupStatus.interval = settings.isEnabled ? settings.interval : nil
+    if backupStatus.isPaused, !settings.isPaused { isOutdated = true }
+    backupStatus.isPaused = settings.isPaused
+    if settings.testRestoreInterval == .zero { backupStatus.lastTestRestore = nil }
     // The file may lack the encryption that the new settings require.
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }
-    if let lastRun, lastRun.host != record.host, !lastRun.isFinished,
+    if let lastRun, lastRun.host != backupStatus.host, !lastRun.isFinished,
       Self.isWithin(min(VolumeBackupRun.durationMax, settings.interval), of: lastRun.started, now)
     {
       return .wait
     }
-    guard let failure = record.lastFailure else {
+    guard let failure = backupStatus.lastFailure else {
       return isOutdated || isDue(settings, now: now, after: lastRun) ? .backUp : .wait
     }
     let delay = min(
@@ -88,13 +88,16 @@ public struct BackupSchedule: Hashable, JSONRecord {
   private func isDue(_ settings: BackupSettings, now: WallTime, after lastRun: VolumeBackupRun?)
     -> Bool
   {
-    guard Self.isDue(settings, since: record.lastSuccess?.time, now: now) else { return false }
+    guard Self.isDue(settings, since: backupStatus.lastSuccess?.time, now: now) else {
+      return false
+    }
     guard let lastRun, lastRun.isFinished else { return true }
     guard Self.isDue(settings, since: lastRun.started, now: now) else { return false }
     // The host with the oldest backup goes first. Each backup has only its own host's add-on data,
     // and the loss of one host must not lose all recent backups.
     let delay =
-      min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.backupAgeRank(of: record.host)
+      min(VolumeBackupRun.delay, settings.interval / 10)
+      * lastRun.backupAgeRank(of: backupStatus.host)
     let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
     return Self.isDue(settings, since: lastRun.started, now: earlier)
   }
@@ -113,8 +116,9 @@ public struct BackupSchedule: Hashable, JSONRecord {
   /// Records an attempt as failed before it starts, so that a crash is reported and backs off.
   public mutating func beginAttempt(settingsRevision: Int64, now: WallTime) {
     self.settingsRevision = settingsRevision
-    record.lastFailure = HostBackupStatus.Failure(
-      time: now, message: "the backup was interrupted", count: (record.lastFailure?.count ?? 0) + 1)
+    backupStatus.lastFailure = HostBackupStatus.Failure(
+      time: now, message: "the backup was interrupted",
+      count: (backupStatus.lastFailure?.count ?? 0) + 1)
   }
 
   /// Records the file that the attempt has yet to upload, or that there is none.
@@ -123,24 +127,24 @@ public struct BackupSchedule: Hashable, JSONRecord {
   }
 
   public mutating func recordSuccess(_ success: HostBackupStatus.Success) {
-    (record.lastSuccess, record.lastFailure, pendingUpload) = (success, nil, nil)
+    (backupStatus.lastSuccess, backupStatus.lastFailure, pendingUpload) = (success, nil, nil)
     isOutdated = false
   }
 
   /// Whether a new backup needs a test restore. Every backup gets one until a test passes.
   public func needsTestRestore(_ settings: BackupSettings, now: WallTime) -> Bool {
-    let passed = record.lastRehearsal.flatMap { $0.outcome == .passed ? $0.time : nil }
-    return settings.rehearsalInterval > .zero
-      && !Self.isWithin(settings.rehearsalInterval, of: passed, now)
+    let passed = backupStatus.lastTestRestore.flatMap { $0.outcome == .passed ? $0.time : nil }
+    return settings.testRestoreInterval > .zero
+      && !Self.isWithin(settings.testRestoreInterval, of: passed, now)
   }
 
   public mutating func recordTestRestore(_ result: TestRestoreResult) {
-    record.lastRehearsal = result
+    backupStatus.lastTestRestore = result
   }
 
   public mutating func recordFailure(_ message: String, now: WallTime) {
-    record.lastFailure = HostBackupStatus.Failure(
-      time: now, message: message, count: record.lastFailure?.count ?? 1)
+    backupStatus.lastFailure = HostBackupStatus.Failure(
+      time: now, message: message, count: backupStatus.lastFailure?.count ?? 1)
   }
 
   private static func isWithin(_ duration: Duration, of start: WallTime?, _ now: WallTime) -> Bool {
@@ -151,7 +155,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
 
   public static let jsonDefaults = BackupSchedule(HostBackupStatus.jsonDefaults)
   public static let jsonMembers: Members = [
-    .required("record", \.record), .optional("settingsRevision", \.settingsRevision),
+    .required("record", \.backupStatus), .optional("settingsRevision", \.settingsRevision),
     .omittedIfNullOrFalse("pendingUpload", \.pendingUpload),
     .omittedIfNullOrFalse("pendingSince", \.pendingSince),
     .optional("localRetention", \.localRetention), .optional("s3Retention", \.s3Retention),

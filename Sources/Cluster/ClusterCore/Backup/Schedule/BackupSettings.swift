@@ -14,7 +14,7 @@ public struct BackupSettings: Hashable, Sendable {
   /// The minute after midnight UTC to which the backups are aligned, if any.
   public var minuteOfDay: Int?
   /// The time between test restores of a backup on each host. Zero turns them off.
-  public var rehearsalInterval = Duration.seconds(7 * 86_400)
+  public var testRestoreInterval = Duration.seconds(7 * 86_400)
   public var prunesS3 = true
   /// Nil for `backups` in the cluster directory.
   public var directory: String?
@@ -35,11 +35,11 @@ public struct BackupSettings: Hashable, Sendable {
 
   public struct S3Destination: Hashable, Sendable {
     public var location: S3Location
-    public var access: S3ConnectionSettings
+    public var connectionSettings: S3ConnectionSettings
 
     public init(location: S3Location, access: S3ConnectionSettings) {
       self.location = location
-      self.access = access
+      self.connectionSettings = access
     }
   }
 
@@ -65,7 +65,7 @@ public struct BackupSettings: Hashable, Sendable {
     minuteOfDay = clampedInteger("minuteOfDay", max: 1439)
     isPaused = json?["paused"]?.bool == true
     if let seconds = clampedInteger("rehearsalSeconds", max: .max) {
-      rehearsalInterval = .seconds(seconds)
+      testRestoreInterval = .seconds(seconds)
     }
     prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
@@ -87,11 +87,13 @@ public struct BackupSettings: Hashable, Sendable {
     object["minuteOfDay"] = minuteOfDay?.json
     object["prunesS3"] = .bool(prunesS3)
     object["paused"] = .bool(isPaused)
-    object["rehearsalSeconds"] = rehearsalInterval.components.seconds.json
+    object["rehearsalSeconds"] = testRestoreInterval.components.seconds.json
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)
     object["passphraseHex"] = passphrase.map { .string(Hex.encode($0)) }
-    object["s3"] = s3.map { ["url": .string($0.location.description), "access": $0.access.json] }
+    object["s3"] = s3.map {
+      ["url": .string($0.location.description), "access": $0.connectionSettings.json]
+    }
     return .object(object)
   }
 }

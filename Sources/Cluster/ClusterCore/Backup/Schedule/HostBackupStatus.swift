@@ -12,7 +12,7 @@ public struct HostBackupStatus: Hashable, JSONRecord {
   public var lastSuccess: Success?
   /// The last failure, if no backup has succeeded after it.
   public var lastFailure: Failure?
-  public var lastRehearsal: TestRestoreResult?
+  public var lastTestRestore: TestRestoreResult?
   /// Whether the backup directory and S3 are unused after a restore; see `BackupSettings.isPaused`.
   public var isPaused = false
 
@@ -86,7 +86,7 @@ public struct HostBackupStatus: Hashable, JSONRecord {
     .required("since", \.since), .omittedIfNullOrFalse("lastSuccess", \.lastSuccess),
     .omittedIfNullOrFalse("lastFailure", \.lastFailure),
     .omittedIfNullOrFalse("paused", \.isPaused),
-    .omittedIfNullOrFalse("lastRehearsal", \.lastRehearsal),
+    .omittedIfNullOrFalse("lastRehearsal", \.lastTestRestore),
   ]
 
   /// The stored form of `interval`. It is 0 if scheduled backups are turned off.

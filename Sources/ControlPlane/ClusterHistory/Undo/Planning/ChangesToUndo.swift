@@ -13,7 +13,7 @@ struct ChangesToUndo {
   private(set) var firstEntries: [ObjectKey: Entry] = [:]
   private var firstRevision = Int64.max
   private var deletedUIDs: Set<String> = []
-  private(set) var tag: UndoClientName
+  private(set) var clientName: UndoClientName
   /// Later changes are not selected, so that the undo does not select its own writes.
   let until: Int64
   private(set) var notes: [String] = []
@@ -33,13 +33,13 @@ struct ChangesToUndo {
     let command = CRC32C.checksum(Bytes((parameters + [request.user]).joined(separator: "\n")))
     until = try reader.revisionParameter("until") ?? request.revision
     let id = CRC32C.checksum(Bytes("\(command) \(until) \(reader.now.milliseconds)"))
-    tag = UndoClientName(
+    clientName = UndoClientName(
       id: Int64(id), since: try reader.revisionParameter("since") ?? 0, command: Int64(command))
     if let running = request["tag"].flatMap({ UndoClientName.parse(Bytes($0)) }) {
-      tag = running
-    } else if let interrupted = interruptedUndoTag() {
-      tag = interrupted
-      notes.append("this continues undo \(tag.id), which did not finish")
+      clientName = running
+    } else if let interrupted = interruptedUndoClientName() {
+      clientName = interrupted
+      notes.append("this continues undo \(clientName.id), which did not finish")
     }
     for entry in try requestedChanges() { selectChange(entry) }
     if entries.isEmpty, request["since"] != nil {
@@ -53,7 +53,7 @@ struct ChangesToUndo {
   func includesChange(_ entry: Entry) -> Bool { entries[entry.position] != nil }
 
   func isMadeByThisUndo(_ entry: Entry) -> Bool {
-    reader.undoTag(of: entry)?.command == tag.command
+    reader.undoClientName(of: entry)?.command == clientName.command
   }
 
   /// Returns the revision before the first selected change of an object, or before the deletion of
@@ -87,11 +87,11 @@ struct ChangesToUndo {
 
   private var index: HistoryIndex { reader.index }
 
-  private func interruptedUndoTag() -> UndoClientName? {
+  private func interruptedUndoClientName() -> UndoClientName? {
     let oldest = reader.now.milliseconds - Self.resumableMilliseconds
     for entry in index.entries.reversed() {
       guard entry.time.milliseconds > oldest else { break }
-      guard let found = reader.undoTag(of: entry), found.command == tag.command,
+      guard let found = reader.undoClientName(of: entry), found.command == clientName.command,
         index.origin(of: entry).user == Bytes(reader.request.user)
       else { continue }
       return found.isUnfinished ? found : nil
@@ -104,7 +104,7 @@ struct ChangesToUndo {
     if reader.named != nil { _ = try reader.requireRequestedObject() }
     if let id = try reader.integerParameter("id") {
       let found = index.entries(after: 0, through: until).filter {
-        reader.undoTag(of: $0)?.id == id
+        reader.undoClientName(of: $0)?.id == id
       }
       return try requireMatchingChanges("undo with the ID \(id)", among: found[...])
     }
@@ -114,13 +114,14 @@ struct ChangesToUndo {
     }
     guard reader.request["since"] != nil else { return try lastChange() }
     if reader.request["since"].flatMap({ Int64($0) }) != nil {
-      notes.append("--since \(tag.since) is a revision; a duration needs a unit, such as m or h")
+      notes.append(
+        "--since \(clientName.since) is a revision; a duration needs a unit, such as m or h")
     }
-    problems += reader.gaps(after: tag.since, through: until).map {
+    problems += reader.gaps(after: clientName.since, through: until).map {
       "changes in a gap of the history cannot be undone: \($0.message)"
     }
     let entireNamespace = reader.named?.kind == .namespace ? reader.named?.name : nil
-    return index.entries(after: tag.since, through: until).filter {
+    return index.entries(after: clientName.since, through: until).filter {
       !$0.isObserved && isByRequestedUser($0)
         && (reader.isSelected($0)
           || entireNamespace != nil && reader.key(of: $0)?.scope == entireNamespace)
@@ -145,7 +146,7 @@ struct ChangesToUndo {
       // An object that a controller deleted, for example with its namespace, is restored too.
       let isDeleted = !entry.operation.leavesActive && reader.request["user"] == nil
       guard isByRequestedUser(entry) || isDeleted else { continue }
-      if entry.operation == .create, let id = reader.undoTag(of: entry)?.id {
+      if entry.operation == .create, let id = reader.undoClientName(of: entry)?.id {
         notes.append(
           "undo \(id) restored \(reader.displayName(of: key)); to revert it, use --id \(id)")
       } else if try isOperatorMetadataChange(entry) {
@@ -169,7 +170,7 @@ struct ChangesToUndo {
   /// change that the user wants to undo.
   private func isOperatorMetadataChange(_ entry: Entry) throws -> Bool {
     guard entry.operation == .update, reader.request["user"] == nil, isByOperator(entry),
-      reader.undoTag(of: entry) == nil, let previous = reader.versionReplaced(by: entry)
+      reader.undoClientName(of: entry) == nil, let previous = reader.versionReplaced(by: entry)
     else { return false }
     return try reader.desiredStateFields(entry).without("metadata")
       == reader.desiredStateFields(previous).without("metadata")
@@ -319,7 +320,7 @@ struct ChangesToUndo {
 }
 
 extension HistoryReader {
-  func undoTag(of entry: Entry) -> UndoClientName? {
+  func undoClientName(of entry: Entry) -> UndoClientName? {
     UndoClientName.parse(index.origin(of: entry).client)
   }
 

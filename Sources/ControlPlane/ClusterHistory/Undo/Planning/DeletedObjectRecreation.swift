@@ -20,7 +20,9 @@ struct DeletedObjectRecreation {
   private let deletion: HistoryIndex.VersionEntry
 
   /// The kinds whose objects are recreated by their controller.
-  private static let regeneratedKinds: Set<Kind> = [.job, .pod, .replicaSet, .resourceClaim]
+  private static let kindsRecreatedByController: Set<Kind> = [
+    .job, .pod, .replicaSet, .resourceClaim,
+  ]
   private static let jobUIDLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"]
   private static let selectedNode = "volume.kubernetes.io/selected-node"
   static let boundAnnotation = "pv.kubernetes.io/bind-completed"
@@ -51,8 +53,8 @@ struct DeletedObjectRecreation {
     restored.metadata.ownerReferences = Self.currentOwnerReferences(
       restored.metadata.ownerReferences, of: key, in: view)
     if key.kind == .namespace, hasDeletedClaims {
-      restored.metadata.annotations[VolumeRecovery.ownerAnnotation] =
-        VolumeRecovery.ownerUID(ofNamespace: meta)
+      restored.metadata.annotations[VolumeRecoveryConstants.ownerAnnotation] =
+        VolumeRecoveryConstants.ownerUID(ofNamespace: meta)
     }
     object = try adjustedForRecreation(restored.json)
     if key.kind.isCustom { try restoreStatus() }
@@ -61,7 +63,9 @@ struct DeletedObjectRecreation {
   /// Whether a controller recreates the object. That is not the case for an owner such as a
   /// ConfigMap.
   static func isRecreatedByController(_ kind: Kind, _ meta: ObjectMeta) -> Bool {
-    guard let owner = meta.controller, regeneratedKinds.contains(kind) else { return false }
+    guard let owner = meta.controller, kindsRecreatedByController.contains(kind) else {
+      return false
+    }
     return owner.apiVersion != "v1"
       || ["Node", "Pod", "ReplicationController"].contains(owner.kind)
   }
@@ -208,7 +212,7 @@ struct DeletedObjectRecreation {
     var claim = CoreV1.PersistentVolumeClaim(json)
     let name = claim.spec.volumeName
     guard claim.metadata.annotations[Self.boundAnnotation] != nil else { return json }
-    for annotation in Self.bindingAnnotations + [VolumeRecovery.annotation] {
+    for annotation in Self.bindingAnnotations + [VolumeRecoveryConstants.annotation] {
       claim.metadata.annotations[annotation] = nil
     }
     // The user may lack permission to read the volume, so only the volume's node is shown.
@@ -236,16 +240,17 @@ struct DeletedObjectRecreation {
       problems.append("\(provisioner ?? "") has deleted its data, so it gets an empty volume")
       return claim.json
     }
-    claim.metadata.annotations[VolumeRecovery.annotation] = name
-    if let owner = volume.metadata.annotations[VolumeRecovery.ownerAnnotation],
+    claim.metadata.annotations[VolumeRecoveryConstants.annotation] = name
+    if let owner = volume.metadata.annotations[VolumeRecoveryConstants.ownerAnnotation],
       case let namespaceKey = ObjectKey(.namespace, name: key.namespace),
       selection.firstEntries[namespaceKey] == nil, let namespace = view[namespaceKey],
-      !namespace.meta.isBeingDeleted, VolumeRecovery.ownerUID(ofNamespace: namespace.meta) != owner
+      !namespace.meta.isBeingDeleted,
+      VolumeRecoveryConstants.ownerUID(ofNamespace: namespace.meta) != owner
     {
       problems.append(
         "its data belongs to an earlier namespace of this name, so it stays Pending until you run "
           + "'kubectl annotate --overwrite namespace \(key.namespace) "
-          + "\(VolumeRecovery.ownerAnnotation)=\(owner)'")
+          + "\(VolumeRecoveryConstants.ownerAnnotation)=\(owner)'")
     }
     notes.append(
       "its data, deleted at \(deletion.time.rfc3339), is recovered if node \(node) still has it")

@@ -33,7 +33,7 @@ struct PostUndoReadinessCheck {
       return
     }
     if key.kind == .statefulSet { checkClaims(ofStatefulSet: key) }
-    let states = earlier.map { RecordedStatus(of: $0, in: collection) }
+    let states = earlier.map { UndoStatusFields(of: $0, in: collection) }
     // Earlier releases did not record the status after a change.
     guard let before = states.last,
       let count = states.map({ $0.isCurrent ? $0.readyCount : .max }).max(), count > 0
@@ -76,7 +76,8 @@ struct PostUndoReadinessCheck {
   private mutating func checkClaim(_ live: StoredObject, at key: ObjectKey) {
     let claim = CoreV1.PersistentVolumeClaim(live)
     guard claim.status.phase != "Bound",
-      !claim.spec.volumeName.isEmpty || live.meta.annotations[VolumeRecovery.annotation] != nil
+      !claim.spec.volumeName.isEmpty
+        || live.meta.annotations[VolumeRecoveryConstants.annotation] != nil
     else { return }
     let volumeKey = ObjectKey(.persistentVolume, name: claim.spec.volumeName)
     let holder = reader.request.view[volumeKey].map {
@@ -93,7 +94,8 @@ struct PostUndoReadinessCheck {
       CoreV1.Event.init)
     let messages = events.filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }
       .map(\.message).filter { !$0.isEmpty }
-    guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
+    guard
+      let loss = messages.first(where: { $0.contains(bytes: VolumeRecoveryConstants.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))
       return recordUnready(

@@ -26,7 +26,7 @@ struct RevertedObjectState {
   private(set) var conflicts: [String] = []
   private(set) var isVersionMissing = false
   private let reader: HistoryReader
-  private var reversal = FieldChangeReverter()
+  private var reverter = FieldChangeReverter()
   /// The unselected changes that have been visited so far, newest first.
   private var others: [Entry] = []
 
@@ -46,7 +46,8 @@ struct RevertedObjectState {
         // name.
         rest = rest.drop { !selection.includesChange($0) }
       }
-      if entry.operation == .create, reader.undoTag(of: entry) != nil, let deletion = rest.first,
+      if entry.operation == .create, reader.undoClientName(of: entry) != nil,
+        let deletion = rest.first,
         selection.includesChange(deletion), !deletion.operation.leavesActive
       {
         // This deletion has been undone already.
@@ -85,7 +86,9 @@ struct RevertedObjectState {
   }
 
   private var lastByOtherUser: Entry? {
-    others.first { !reader.index.origin(of: $0).isController && reader.undoTag(of: $0) == nil }
+    others.first {
+      !reader.index.origin(of: $0).isController && reader.undoClientName(of: $0) == nil
+    }
   }
 
   private mutating func revert(_ entry: Entry) throws {
@@ -113,7 +116,7 @@ struct RevertedObjectState {
       if target != nil, let byUser { recordConflict("created or changed it again", byUser) }
       return (target, deletion) = (before, entry)
     }
-    target = reversal.revert(
+    target = reverter.revert(
       current, from: try reader.desiredStateFields(entry),
       to: HistoryContentFilter.desiredStateFields(before))
   }
@@ -131,11 +134,11 @@ struct RevertedObjectState {
   /// Reports a conflict if the undo overwrites a later change. A field whose final value equals its
   /// current value is not a conflict, regardless of intermediate values.
   private mutating func findOverwrittenFields() throws {
-    guard let live, let target, !reversal.overwritten.isEmpty, let last = others.first else {
+    guard let live, let target, !reverter.overwritten.isEmpty, let last = others.first else {
       return
     }
     let changed = FieldChange.desiredStateChanges(from: live.json, to: target).map(\.path)
-    guard let path = changed.first(where: reversal.hasOverwritten) else { return }
+    guard let path = changed.first(where: reverter.hasOverwritten) else { return }
     let author = try others.first { entry in
       let before = try reader.versionReplaced(by: entry).map(reader.desiredStateFields)
       return FieldChange.allChanges(from: before, to: try reader.desiredStateFields(entry)).contains

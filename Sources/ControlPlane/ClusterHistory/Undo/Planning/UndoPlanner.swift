@@ -21,7 +21,8 @@ struct UndoPlanner {
     self.reader = reader
     selection = try ChangesToUndo(reader)
     readiness = PostUndoReadinessCheck(selection, reader)
-    plan = UndoPlan(id: selection.tag.id, tag: selection.tag.text, until: selection.until)
+    plan = UndoPlan(
+      id: selection.clientName.id, clientName: selection.clientName.text, until: selection.until)
     (plan.notes, plan.problems) = (selection.notes, selection.problems)
     plan.terminating = selection.remainingDependents.map(reader.displayName)
     for (key, entry) in selection.firstEntries.sorted(by: { $0.value.position < $1.value.position })
@@ -91,7 +92,8 @@ struct UndoPlanner {
     switch (undo.live, target) {
     case (nil, nil): return
     case (let live?, let target?):
-      if key.kind == .persistentVolumeClaim, live.meta.annotations[VolumeRecovery.annotation] != nil
+      if key.kind == .persistentVolumeClaim,
+        live.meta.annotations[VolumeRecoveryConstants.annotation] != nil
       {
         plan.recovering.append(
           "/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")

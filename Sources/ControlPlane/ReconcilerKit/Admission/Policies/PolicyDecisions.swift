@@ -68,7 +68,7 @@ public struct PolicyDecisions {
     }
   }
 
-  public var notes: AdmissionWarningsAndAnnotations {
+  public var warningsAndAnnotations: AdmissionWarningsAndAnnotations {
     var notes = AdmissionWarningsAndAnnotations()
     notes.warnings = warnings
     notes.auditAnnotations = annotations.mapValues { $0.joined(separator: ", ") }

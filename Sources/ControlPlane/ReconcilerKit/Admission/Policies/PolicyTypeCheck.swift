@@ -56,7 +56,7 @@ public enum PolicyTypeCheck {
 
   /// Where a type is nested within itself, the nested occurrence is `dyn`.
   private static func celType(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
-    guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
+    guard let schema, schema.jsonForm == .fields, !outer.contains(schema.name) else { return .dyn }
     var fields: [String: CEL.CELType] = [:]
     for field in schema.fields {
       fields[field.name] = celType(of: field.type, within: outer + [schema.name])

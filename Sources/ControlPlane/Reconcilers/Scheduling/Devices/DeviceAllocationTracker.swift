@@ -15,7 +15,7 @@ struct DeviceAllocationTracker {
 
   /// The maximum number of claims that a bind checks, because a transaction has at most 128
   /// compares. `PodDispatcher` later checks all claims.
-  private static let guardsMax = 16
+  private static let preconditionsMax = 16
 
   init(_ view: ClusterView) {
     (self.view, inventory) = (view, DeviceInventory(view))
@@ -39,9 +39,9 @@ struct DeviceAllocationTracker {
   }
 
   /// Returns the guards for binding the pod; nil while a claim is not reserved for it.
-  func bindingGuards(of filter: DeviceFilter, for pod: StoredObject) -> [StepPrecondition]? {
+  func bindingPreconditions(of filter: DeviceFilter, for pod: StoredObject) -> [StepPrecondition]? {
     guard filter.claims.allSatisfy({ $0.isReserved(for: pod) }) else { return nil }
-    return filter.claims.prefix(Self.guardsMax).map { .unchanged($0.object) }
+    return filter.claims.prefix(Self.preconditionsMax).map { .unchanged($0.object) }
   }
 
   /// Records that the pod is placed on a node, and returns the next writes for its claims.

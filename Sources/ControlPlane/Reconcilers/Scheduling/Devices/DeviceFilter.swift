@@ -27,7 +27,7 @@ final class DeviceFilter {
         let options = try DeviceRequestAlternative.parseAlternatives(
           for: request, in: view, budget: budget)
         requests.append(
-          .init(claim: index, options: options, constraints: claim.devices.constraints))
+          .init(claim: index, alternatives: options, constraints: claim.devices.constraints))
       }
     }
     (self.claims, self.allocations, self.requests) = (claims, allocations, requests)
@@ -75,14 +75,14 @@ final class DeviceFilter {
     var allocation = ResourceV1.AllocationResult.empty
     allocation.devices.results = picks.map { pick in
       .init {
-        ($0.request, $0.tolerations) = (pick.option.name, pick.option.tolerations)
+        ($0.request, $0.tolerations) = (pick.alternative.name, pick.alternative.tolerations)
         let id = pick.device.id
         ($0.driver, $0.pool, $0.device) = (id.driver, id.pool, id.name)
-        $0.adminAccess = pick.option.hasAdminAccess ? true : nil
+        $0.adminAccess = pick.alternative.hasAdminAccess ? true : nil
       }
     }
     var seen: Set<String> = []
-    let options = picks.map(\.option).filter { seen.insert($0.name).inserted }
+    let options = picks.map(\.alternative).filter { seen.insert($0.name).inserted }
     let ofClasses = options.flatMap { option in
       option.classConfig.map { config in
         ResourceV1.DeviceAllocationConfiguration {

@@ -25,13 +25,13 @@ struct DeviceSearch {
 
   struct ClaimRequest {
     let claim: Int
-    let options: [DeviceRequestAlternative]
+    let alternatives: [DeviceRequestAlternative]
     let constraints: [ResourceV1.DeviceConstraint]
   }
 
   struct SelectedDevice {
     let claim: Int
-    let option: DeviceRequestAlternative
+    let alternative: DeviceRequestAlternative
     let device: ResourceSliceDevice
   }
 
@@ -56,7 +56,7 @@ struct DeviceSearch {
 
   private mutating func satisfyRequests(from index: Int) throws(FilterFailure) -> Bool {
     guard index < requests.count else { return true }
-    for option in requests[index].options {
+    for option in requests[index].alternatives {
       let all = try matchingDevices(of: option, at: index)
       guard budget.trySpend(1 + all.count) else { throw .overBudget }
       let usable = all.filter { option.tolerates($0) && (option.hasAdminAccess || !$0.isAllocated) }
@@ -104,7 +104,7 @@ struct DeviceSearch {
         usage.devices.insert(device.id)
         usage.counters.merge(device.consumption, uniquingKeysWith: +)
       }
-      picks.append(SelectedDevice(claim: request.claim, option: option, device: device))
+      picks.append(SelectedDevice(claim: request.claim, alternative: option, device: device))
       if try pickDevices(count - 1, of: rest, for: option, at: index) { return true }
       picks.removeLast()
       usage = before
@@ -132,7 +132,7 @@ struct DeviceSearch {
         let attribute = constraint.matchAttribute ?? constraint.distinctAttribute
       else { return true }
       return device.input.hasSameAttribute(attribute, with: device.input)
-        && siblings.filter { $0.option.matchesRequestName(by: names) }.allSatisfy {
+        && siblings.filter { $0.alternative.matchesRequestName(by: names) }.allSatisfy {
           device.input.hasSameAttribute(attribute, with: $0.device.input)
             == (constraint.matchAttribute != nil)
         }

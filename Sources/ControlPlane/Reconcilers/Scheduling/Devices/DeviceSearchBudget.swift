@@ -5,27 +5,27 @@ import Base
 /// Each examined node adds enough budget for ordinary claims. Any further cost comes from a reserve
 /// shared by all nodes, whose use delays the namespace's next pods (`DeviceSearchBackoff`).
 final class DeviceSearchBudget {
-  private var allowance = DeviceSearchBudget.allowancePerPod
+  private var unusedBudget = DeviceSearchBudget.budgetPerPod
   private(set) var usedReserve = 0
 
   /// The size of the shared reserve. It takes about half a second to use, and equals Kubernetes'
   /// cost limit for one selector.
   private static let reserve = 1_000_000
-  private static let allowancePerPod = 20_000
-  private static let allowancePerNode = 1000
-  private static let allowancePerDevice = 200
+  private static let budgetPerPod = 20_000
+  private static let budgetPerNode = 1000
+  private static let budgetPerDevice = 200
 
   static let message = "the selectors and constraints of the claims are too expensive to evaluate"
 
-  var remaining: Int { allowance + Self.reserve - usedReserve }
+  var remaining: Int { unusedBudget + Self.reserve - usedReserve }
 
   func increaseBudgetForNode(deviceCount: Int) {
-    allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
+    unusedBudget += Self.budgetPerNode + deviceCount * Self.budgetPerDevice
   }
 
   func trySpend(_ cost: Int) -> Bool {
-    let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
-    allowance -= cost - excess
+    let (isAffordable, excess) = (cost <= remaining, max(0, cost - unusedBudget))
+    unusedBudget -= cost - excess
     usedReserve = min(Self.reserve, usedReserve + excess)
     return isAffordable
   }

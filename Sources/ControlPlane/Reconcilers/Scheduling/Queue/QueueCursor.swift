@@ -6,7 +6,7 @@ import ReconcilerKit
 struct QueueCursor: Comparable {
   let bucket: Int
   private(set) var position = 0
-  private var creationOrder: CreationOrder
+  private var creationOrder: PodCreationSortKey
   let priority: Int64
   /// Whether the pod is nominated, has a volume that is tied to a node, or is in a partly running
   /// group. Such a pod cannot go elsewhere, so it precedes pods that could take its capacity.
@@ -19,7 +19,9 @@ struct QueueCursor: Comparable {
     bucket: Int, first pod: StoredObject, packs: Bool, _ snapshot: SchedulerSnapshot,
     _ view: ClusterView
   ) {
-    (self.bucket, creationOrder, priority) = (bucket, CreationOrder(pod), pod.pod?.priority ?? 0)
+    (self.bucket, creationOrder, priority) = (
+      bucket, PodCreationSortKey(pod), pod.pod?.priority ?? 0
+    )
     isPinned =
       pod.nominatedNode != nil || VolumeBindingTracker.hasNodeBoundVolume(pod, in: view)
       || PodGroup(pod.meta).flatMap { snapshot.groups[$0.name] } != nil
@@ -32,7 +34,7 @@ struct QueueCursor: Comparable {
 
   func advanced(to pod: StoredObject) -> QueueCursor {
     var next = self
-    (next.position, next.creationOrder) = (position + 1, CreationOrder(pod))
+    (next.position, next.creationOrder) = (position + 1, PodCreationSortKey(pod))
     return next
   }
 
@@ -45,7 +47,7 @@ struct QueueCursor: Comparable {
 }
 
 /// Orders pods by age, oldest first, and by name if they were created in the same second.
-struct CreationOrder: Comparable {
+struct PodCreationSortKey: Comparable {
   private let created: Int64
   private let namespace: String
   private let name: String
@@ -56,7 +58,7 @@ struct CreationOrder: Comparable {
     (namespace, name) = (key?.namespace ?? "", key?.name ?? "")
   }
 
-  static func < (left: CreationOrder, right: CreationOrder) -> Bool {
+  static func < (left: PodCreationSortKey, right: PodCreationSortKey) -> Bool {
     (left.created, left.namespace, left.name) < (right.created, right.namespace, right.name)
   }
 }

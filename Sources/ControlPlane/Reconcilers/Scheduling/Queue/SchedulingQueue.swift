@@ -26,19 +26,19 @@ struct SchedulingQueue {
     }
 
     let name: Name
-    /// Sorted by `CreationOrder`.
+    /// Sorted by `PodCreationSortKey`.
     fileprivate(set) var pods: [StoredObject] = []
-    fileprivate var verdict: UnschedulableDiagnosis?
+    fileprivate var diagnosis: UnschedulableDiagnosis?
     fileprivate var unreportedPods: Set<StoreKey> = []
     /// No pod's status may be updated before this time.
     fileprivate var nextReportTime: WallTime?
 
     fileprivate func sortedIndex(of pod: StoredObject) -> Int {
-      let order = CreationOrder(pod)
+      let order = PodCreationSortKey(pod)
       var (low, high) = (0, pods.count)
       while low < high {
         let middle = (low + high) / 2
-        if CreationOrder(pods[middle]) < order { low = middle + 1 } else { high = middle }
+        if PodCreationSortKey(pods[middle]) < order { low = middle + 1 } else { high = middle }
       }
       return low
     }
@@ -78,7 +78,7 @@ struct SchedulingQueue {
     bucketOfPod[pod.key] = number
     buckets[number]?.pods.insert(pod, at: index)
     if group != nil { active.insert(number) }
-    guard buckets[number]?.verdict != nil else { return }
+    guard buckets[number]?.diagnosis != nil else { return }
     buckets[number]?.unreportedPods.insert(pod.key)
     buckets[number]?.nextReportTime = nil
     bucketsToReport.insert(number)
@@ -96,13 +96,13 @@ struct SchedulingQueue {
   mutating func markUnschedulable(_ number: Int, because verdict: UnschedulableDiagnosis) {
     active.remove(number)
     bucketsToReport.insert(number)
-    guard var bucket = buckets[number], bucket.verdict != verdict else { return }
-    (bucket.verdict, bucket.nextReportTime) = (verdict, nil)
+    guard var bucket = buckets[number], bucket.diagnosis != verdict else { return }
+    (bucket.diagnosis, bucket.nextReportTime) = (verdict, nil)
     bucket.unreportedPods = Set(bucket.pods.map(\.key))
     buckets[number] = bucket
   }
 
-  mutating func reactivateBuckets(by changes: ClusterChanges, in snapshot: SchedulerSnapshot) {
+  mutating func reactivateBuckets(by changes: RequeueTriggers, in snapshot: SchedulerSnapshot) {
     guard hasUnschedulable, !changes.isEmpty else { return }
     active.formUnion(changes.grownGroups.compactMap { numbers[.group($0)] })
     for (number, bucket) in buckets where !active.contains(number) {
@@ -111,7 +111,7 @@ struct SchedulingQueue {
         case .equivalent(let signature): [signature]
         case .group: Set(bucket.pods.map(PodSchedulingSignature.init))
         }
-      let isHeldByBudget = bucket.verdict?.preemption == .budget
+      let isHeldByBudget = bucket.diagnosis?.preemption == .budget
       if signatures.contains(where: { changes.mayAffectScheduling($0, in: snapshot) })
         || (isHeldByBudget && changes.budgetsChanged)
       {
@@ -126,7 +126,7 @@ struct SchedulingQueue {
     in plan: inout ReconcilePlan, stepsMax: Int, reserved: Set<StoreKey>, now: WallTime
   ) {
     for number in bucketsToReport.subtracting(active).sorted() {
-      guard var bucket = buckets[number], let verdict = bucket.verdict else { continue }
+      guard var bucket = buckets[number], let verdict = bucket.diagnosis else { continue }
       var wait = bucket.nextReportTime.map {
         Duration.milliseconds($0.milliseconds - now.milliseconds)
       }
@@ -139,7 +139,7 @@ struct SchedulingQueue {
             wait = .zero
             break
           }
-          let report = UnschedulableStatusUpdate(pod: pod, verdict: verdict, now: now)
+          let report = UnschedulableStatusUpdate(pod: pod, diagnosis: verdict, now: now)
           if let step = report.step {
             plan.steps.append(step)
           } else if let due = report.delay {

@@ -17,7 +17,7 @@ struct NodeRanking {
   private struct NodeScoringTraits: Hashable {
     let untoleratedTaints: Int64
     let nodeAffinityWeight: Int64
-    let siblings: Int64
+    let spreadGroupPodCount: Int64
     let zone: String?
     let images: [Int64?]
   }
@@ -69,7 +69,9 @@ struct NodeRanking {
     let traits = NodeScoringTraits(
       untoleratedTaints: NodeScores.untoleratedTaintCount(pod, node),
       nodeAffinityWeight: NodeScores.nodeAffinityWeight(pod, node),
-      siblings: signature.siblings.flatMap { snapshot.siblingCounts[$0]?.byNode[nodeIndex] } ?? 0,
+      spreadGroupPodCount: signature.spreadGroup.flatMap {
+        snapshot.spreadGroupCounts[$0]?.byNode[nodeIndex]
+      } ?? 0,
       zone: node.zone, images: signature.images.map { node.findImage($0)?.bytes })
     let score =
       profile.weight(of: .nodeResourcesFit) * profile.resources.fitScore(pod, on: node)

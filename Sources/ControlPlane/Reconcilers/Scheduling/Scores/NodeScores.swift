@@ -79,7 +79,8 @@ struct NodeScores {
     guard topology.spreads.isEmpty else {
       return SpreadScores(topology.spreads, candidates, snapshot)
     }
-    guard let siblingCounts = signature.siblings.flatMap({ snapshot.siblingCounts[$0] }) else {
+    guard let siblingCounts = signature.spreadGroup.flatMap({ snapshot.spreadGroupCounts[$0] })
+    else {
       return nil
     }
     return SpreadScores(siblingCounts, profile.spreading, candidates, snapshot)

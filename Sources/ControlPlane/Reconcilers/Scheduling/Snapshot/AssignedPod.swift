@@ -8,7 +8,7 @@ struct AssignedPod {
   let requirements: PodRequirements
   let priority: Int64
   let podClass: PodEquivalenceClass
-  let siblings: DefaultSpreadGroup?
+  let spreadGroup: DefaultSpreadGroup?
   let group: PodGroup.Name?
 
   /// `state` applies unless the pod is being deleted.
@@ -20,7 +20,7 @@ struct AssignedPod {
     podClass = PodEquivalenceClass(
       namespace: meta.namespace, labels: meta.labels, interPodTerms: info?.affinityRules,
       state: meta.isBeingDeleted ? .terminating : state)
-    siblings = DefaultSpreadGroup(meta)
+    spreadGroup = DefaultSpreadGroup(meta)
     group = PodGroup(meta)?.name
   }
 
@@ -35,7 +35,7 @@ struct AssignedPod {
 
   func isEquivalent(_ other: AssignedPod) -> Bool {
     node == other.node && requirements == other.requirements && priority == other.priority
-      && podClass == other.podClass && siblings == other.siblings && group == other.group
+      && podClass == other.podClass && spreadGroup == other.spreadGroup && group == other.group
   }
 }
 

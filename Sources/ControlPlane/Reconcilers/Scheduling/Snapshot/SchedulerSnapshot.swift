@@ -11,7 +11,7 @@ struct SchedulerSnapshot {
   /// The pod classes whose affinities may affect other pods.
   private(set) var classesWithAffinity: Set<PodEquivalenceClass> = []
   private var podClassIndex = EquivalenceClassLabelIndex()
-  private(set) var siblingCounts: [DefaultSpreadGroup: SpreadGroupPodCounts] = [:]
+  private(set) var spreadGroupCounts: [DefaultSpreadGroup: SpreadGroupPodCounts] = [:]
   /// The number of pods with each priority.
   private(set) var priorities: [Int64: Int64] = [:]
   /// The number of bound, non-terminating pods in each pod group.
@@ -81,13 +81,15 @@ struct SchedulerSnapshot {
     }
     priorities.adjustCount(assigned.priority, by: step)
     if let group = assigned.group, podClass.state == .active { groups.adjustCount(group, by: step) }
-    if let siblings = assigned.siblings, podClass.state != .terminating {
-      siblingCounts[siblings, default: SpreadGroupPodCounts()].byNode.adjustCount(
+    if let siblings = assigned.spreadGroup, podClass.state != .terminating {
+      spreadGroupCounts[siblings, default: SpreadGroupPodCounts()].byNode.adjustCount(
         nodeIndex, by: step)
       if let zone = nodes[nodeIndex].zone {
-        siblingCounts[siblings]?.byZone.adjustCount(zone, by: step)
+        spreadGroupCounts[siblings]?.byZone.adjustCount(zone, by: step)
       }
-      if step < 0, siblingCounts[siblings]?.byNode.isEmpty == true { siblingCounts[siblings] = nil }
+      if step < 0, spreadGroupCounts[siblings]?.byNode.isEmpty == true {
+        spreadGroupCounts[siblings] = nil
+      }
     }
     markNodeChanged(nodeIndex)
   }

@@ -25,7 +25,7 @@ struct VolumeFilter {
 
   /// The maximum number of claims that a bind checks, because a transaction has at most 128
   /// compares. `PodDispatcher` later checks all claims.
-  private static let guardsMax = 100
+  private static let preconditionsMax = 100
 
   /// Whether all claims are bound, so that the pod can be bound.
   var isReady: Bool { claimStates.allSatisfy { if case .bound = $0.need { true } else { false } } }
@@ -45,8 +45,8 @@ struct VolumeFilter {
     }
   }
 
-  var guards: [StepPrecondition] {
-    claimStates.prefix(Self.guardsMax).map { .unchanged($0.claim.object) }
+  var preconditions: [StepPrecondition] {
+    claimStates.prefix(Self.preconditionsMax).map { .unchanged($0.claim.object) }
   }
 
   func rejectionReason(by node: NodeState) -> FilterFailure? {

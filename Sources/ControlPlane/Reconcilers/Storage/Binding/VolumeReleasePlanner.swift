@@ -64,6 +64,6 @@ struct VolumeReleasePlanner {
   private func planGuardedWrite(_ intent: WriteIntent?, event: PlannedEvent? = nil) -> ReconcilePlan
   {
     guard let intent else { return .nothing }
-    return .singleWrite(intent, guards: volume.claimGuards(in: view), event: event)
+    return .singleWrite(intent, guards: volume.claimPreconditions(in: view), event: event)
   }
 }

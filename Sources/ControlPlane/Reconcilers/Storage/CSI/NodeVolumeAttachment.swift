@@ -88,7 +88,7 @@ struct NodeVolumeAttachment {
       return phase == nil ? WriteStep([desiredVolumeIntent(.attaching, .release)]) : nil
     }
     var step = allowMountStep(for: user)
-    step?.guards.append(.unchanged(attachment))
+    step?.preconditions.append(.unchanged(attachment))
     if phase == .attaching {
       step?.event = PlannedEvent.normal(
         user.pod, "SuccessfulAttachVolume",

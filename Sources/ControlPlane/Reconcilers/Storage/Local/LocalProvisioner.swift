@@ -51,7 +51,7 @@ public struct LocalProvisioner: Reconciler {
   }
 
   private static func volumeOwnerUID(_ namespace: StoredObject?) -> String? {
-    namespace.map { VolumeRecovery.ownerUID(ofNamespace: $0.meta) }
+    namespace.map { VolumeRecoveryConstants.ownerUID(ofNamespace: $0.meta) }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)

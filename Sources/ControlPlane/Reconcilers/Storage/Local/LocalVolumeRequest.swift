@@ -8,7 +8,7 @@ struct LocalVolumeRequest {
   let storage: StorageClass
   /// Whether the volume should be a plain directory, without a size limit.
   var isUnlimited = false
-  /// The `VolumeRecovery.ownerUID` of the claim's namespace.
+  /// The `VolumeRecoveryConstants.ownerUID` of the claim's namespace.
   var owner: String?
 
   /// The annotation of a PersistentVolume with the reason why it is a plain directory.
@@ -21,12 +21,12 @@ struct LocalVolumeRequest {
 
   /// The desired state that creates the volume, either empty or from a deleted one.
   var desiredState: DesiredVolumeState {
-    guard let source = claim.meta.annotations[VolumeRecovery.annotation] else {
+    guard let source = claim.meta.annotations[VolumeRecoveryConstants.annotation] else {
       return .create(bytes: isUnlimited ? DesiredVolumeState.unlimitedBytes : capacity.value)
     }
     return .recover(
       bytes: capacity.value, from: source,
-      claim: VolumeRecovery.identifier(ofClaim: claim.key, owner: owner))
+      claim: VolumeRecoveryConstants.identifier(ofClaim: claim.key, owner: owner))
   }
 
   /// The reason why a local volume cannot satisfy the PVC and its StorageClass.
@@ -76,7 +76,7 @@ struct LocalVolumeRequest {
       $0.annotations[PersistentVolume.provisionerAnnotation] = LocalProvisioner.identity
       $0.annotations[LocalProvisioner.nodeAnnotation] = node.name
       $0.annotations[Self.unlimitedAnnotation] = reason
-      $0.annotations[VolumeRecovery.ownerAnnotation] = owner
+      $0.annotations[VolumeRecoveryConstants.ownerAnnotation] = owner
     }
     volume.spec = CoreV1.PersistentVolumeSpec {
       $0.capacity["storage"] = capacity

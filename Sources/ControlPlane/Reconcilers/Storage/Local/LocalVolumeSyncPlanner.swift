@@ -29,9 +29,10 @@ struct LocalVolumeSyncPlanner {
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
     {
-      let owner = volume.meta.annotations[VolumeRecovery.ownerAnnotation]
+      let owner = volume.meta.annotations[VolumeRecoveryConstants.ownerAnnotation]
       let desired = volume.claimKey.map {
-        DesiredVolumeState.softDelete(claim: VolumeRecovery.identifier(ofClaim: $0, owner: owner))
+        DesiredVolumeState.softDelete(
+          claim: VolumeRecoveryConstants.identifier(ofClaim: $0, owner: owner))
       }
       return planGuardedWrites([
         operation.desiredStateIntent(desired ?? .delete), .delete(volume.object),
@@ -62,10 +63,10 @@ struct LocalVolumeSyncPlanner {
   /// The namespace may no longer exist when the volume is deleted, so the volume records its UID.
   private func planOwnerUpdate(of claim: VolumeClaim) -> ReconcilePlan? {
     guard let owner = claim.volumeOwnerUID(in: view),
-      owner != volume.meta.annotations[VolumeRecovery.ownerAnnotation]
+      owner != volume.meta.annotations[VolumeRecoveryConstants.ownerAnnotation]
     else { return nil }
     var updated = CoreV1.PersistentVolume(volume.object)
-    updated.metadata.annotations[VolumeRecovery.ownerAnnotation] = owner
+    updated.metadata.annotations[VolumeRecoveryConstants.ownerAnnotation] = owner
     let guards = [
       StepPrecondition.unchanged(claim.object), .unchangedOrAbsent(claim.namespaceKey, in: view),
     ]
@@ -127,7 +128,7 @@ struct LocalVolumeSyncPlanner {
   private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil)
     -> ReconcilePlan
   {
-    let guards = [.unchanged(volume.object)] + volume.claimGuards(in: view)
+    let guards = [.unchanged(volume.object)] + volume.claimPreconditions(in: view)
     return ReconcilePlan([WriteStep(intents, guards: guards, event: event)])
   }
 }

@@ -9,7 +9,7 @@ import NodeAgentCore
 /// The streams outlive a supervisor. Output goes through named FIFOs that the container also has
 /// open for reading, so a write blocks until the next supervisor instead of failing. A
 /// `PauseProcess` holds the other end of stdin or the terminal, for the next supervisor to copy.
-final class ContainerStreams: StreamTarget {
+final class ContainerStreams: ExecAttachTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
   /// Whether the container waits for a client to attach, which must get all of its output.

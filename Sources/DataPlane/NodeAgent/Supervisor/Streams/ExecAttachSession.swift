@@ -4,7 +4,7 @@ import Linux
 import NodeAgentCore
 
 /// The process that a session is connected to: a container's main process, or an exec command.
-protocol StreamTarget: AnyObject {
+protocol ExecAttachTarget: AnyObject {
   var input: ContainerInput? { get }
   /// False for a terminal that can only be viewed and resized.
   var acceptsInput: Bool { get }
@@ -20,7 +20,7 @@ protocol StreamTarget: AnyObject {
 final class ExecAttachSession: TCPConnectionDelegate {
   private(set) var request: StreamRequest?
   /// The process that this session is connected to. The code that serves the request sets it.
-  var target: (any StreamTarget)?
+  var target: (any ExecAttachTarget)?
   private let port: SupervisorStreamListener
   private var connection: TCPConnection?
   private var reader = SupervisorFrameReader()
@@ -118,7 +118,7 @@ final class ExecAttachSession: TCPConnectionDelegate {
   }
 
   /// The target, if the client sends input and the target accepts it.
-  private var inputTarget: (any StreamTarget)? {
+  private var inputTarget: (any ExecAttachTarget)? {
     request?.hasInput == true && target?.acceptsInput == true ? target : nil
   }
 

@@ -5,7 +5,7 @@ import Objects
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
 /// reads it, and it keeps running when the client disconnects.
-final class ExecProcess: StreamTarget {
+final class ExecProcess: ExecAttachTarget {
   private(set) var input: ContainerInput?
   let acceptsInput = true
   private let context: SupervisorContext

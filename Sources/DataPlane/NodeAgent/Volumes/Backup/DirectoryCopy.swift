@@ -48,7 +48,7 @@ struct DirectoryCopy: VolumeCopy {
         try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
       }
     }
-    try HostFiles.removeTree(work)
+    try HostFileOperations.removeTree(work)
     try VolumeHostProgram("cp").run(
       Self.flags + ["--update", "--one-file-system", "--no-target-directory", source, target],
       timeout: deadline - Machine.now())
@@ -80,7 +80,7 @@ struct DirectoryCopy: VolumeCopy {
     try VolumeHostProgram("find").run(
       [source, "-ignore_readdir_race", "-xdev", "-type", "f", "-links", "1", "-size", "+1M"] + tests
         + ["-fprintf", list, #"%i_%C@_%s %P\0"#], timeout: timeout)
-    let lines = try HostFiles.read(list)
+    let lines = try HostFileOperations.read(list)
     return lines.array.split(separator: 0).compactMap { line in
       Bytes(Array(line)).utf8?.split(atFirst: " ").map {
         LargeFile(version: String($0.before), path: String($0.after))

@@ -90,7 +90,7 @@ struct VolumeSnapshot: Sendable {
 
   func removeCopies() throws(HostOperationError) {
     tracing.removeInstances()
-    try HostFiles.unmountAndRemoveTree(path)
+    try HostFileOperations.unmountAndRemoveTree(path)
   }
 
   /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.

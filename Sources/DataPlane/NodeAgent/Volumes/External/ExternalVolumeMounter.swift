@@ -99,7 +99,7 @@ final class ExternalVolumeMounter: Sendable {
   }
 
   private func makeDirectory(_ name: String) throws(HostOperationError) {
-    try HostFiles.makeDirectories(kubelet.translateToHostPath(name), mode: 0o750)
+    try HostFileOperations.makeDirectories(kubelet.translateToHostPath(name), mode: 0o750)
   }
 
   func measureVolume(_ request: MountRequest) -> VolumeStats? {

@@ -41,7 +41,7 @@ struct MountRecords: Sendable {
   }
 
   func remove(_ name: String) throws(HostOperationError) {
-    try HostFiles.removeTree(filePath(name))
+    try HostFileOperations.removeTree(filePath(name))
   }
 
   private func filePath(_ name: String) -> String { "\(directory)/\(name).json" }

@@ -12,7 +12,7 @@ struct NFSMount {
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostOperationError) {
     if Mounts.isMountPoint(path) { return }
-    try HostFiles.makeDirectories(path, mode: 0o750)
+    try HostFileOperations.makeDirectories(path, mode: 0o750)
     // mount.nfs would retry for two minutes. The agent reports each failure and retries itself.
     // With `bg` it would return before the export is mounted.
     let all = ["retry=0"] + options + ["fg"] + (isReadOnly ? ["ro"] : [])

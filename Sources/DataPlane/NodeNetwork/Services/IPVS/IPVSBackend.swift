@@ -8,7 +8,7 @@ import NodeNetworkCore
 final class IPVSBackend: ProxyBackend {
   private let network: NodeNetworkSettings
   private let scheduler: IPVSScheduler
-  private let firewall: NFTablesBackend
+  private let nftablesBackend: NFTablesBackend
   private var plan: IPVSPlan
   private var ipvs: IPVSSocket
   private var routing: NetlinkSocket
@@ -31,7 +31,7 @@ final class IPVSBackend: ProxyBackend {
     }
     self.network = network
     self.scheduler = scheduler
-    firewall = try NFTablesBackend(network, mode: .ipvs)
+    nftablesBackend = try NFTablesBackend(network, mode: .ipvs)
     plan = IPVSPlan(network, scheduler: scheduler)
     ipvs = try mapErrorToProxyFailure(to: "access IPVS") { try IPVSSocket() }
     routing = try mapErrorToProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
@@ -55,7 +55,7 @@ final class IPVSBackend: ProxyBackend {
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
-    let differences = try syncSysctls() + firewall.synchronize(with: table, now: now)
+    let differences = try syncSysctls() + nftablesBackend.synchronize(with: table, now: now)
     let ports = try mapErrorToProxyFailure(to: "read the host's routing rules") {
       try ExternalIPRouting(
         from: routing.rules(network.family), routing.routes(network.family), to: table,
@@ -74,7 +74,7 @@ final class IPVSBackend: ProxyBackend {
   }
 
   func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
-    try firewall.apply(changes, now: now)
+    try nftablesBackend.apply(changes, now: now)
     try writeToKernel(plan.apply(changes, now: now), ExternalIPRouting(changes))
     guard let nextDue, nextDue <= now else { return }
     try mapErrorToProxyFailure(to: "delete drained endpoints from IPVS") {
@@ -91,7 +91,7 @@ final class IPVSBackend: ProxyBackend {
   /// Corrects the IPVS sysctls, and returns the number of changed settings.
   private func syncSysctls() throws(ProxyFailure) -> Int {
     try mapErrorToProxyFailure(to: "change the settings under net.ipv4.vs") {
-      let all = IPVSSysctl.requiredSettings(
+      let all = IPVSSysctl.requiredSysctls(
         forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
       let outdated = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
       for setting in outdated {

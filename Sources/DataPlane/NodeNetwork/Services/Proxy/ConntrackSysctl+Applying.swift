@@ -6,7 +6,7 @@ import NodeNetworkCore
 extension ConntrackSysctl {
   /// Sets the conntrack sysctls. Failures are only logged, because Services work without them.
   static func applyAll(logger: Logger) {
-    for setting in defaultSettings(processorCount: Machine.processorCount) {
+    for setting in defaultSysctls(processorCount: Machine.processorCount) {
       do throws(Errno) {
         guard let current = Int(try Files.read(setting.path).text.dropLast()),
           setting.shouldReplace(current)

@@ -99,7 +99,7 @@ public final class ProxyKernelWriter {
   /// running.
   public static func removeAllKernelState() throws(ProxyFailure) {
     let lock = try NetworkNamespaceLock()
-    for family in IPStack.families { try removeKernelState(family, except: nil) }
+    for family in IPSysctls.families { try removeKernelState(family, except: nil) }
     _ = consume lock
   }
 
@@ -138,7 +138,7 @@ public final class ProxyKernelWriter {
   /// Removes the rules that an earlier proxy created in another mode or for another IP family.
   private func removeStaleRules() throws(ProxyFailure) {
     guard mayHaveStaleRules else { return }
-    for family in IPStack.families {
+    for family in IPSysctls.families {
       try Self.removeKernelState(
         family, except: stacks.contains { $0.family == family } ? mode : nil)
     }

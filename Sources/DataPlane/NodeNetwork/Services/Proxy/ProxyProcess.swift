@@ -21,7 +21,7 @@ public final class ProxyProcess {
   private let metrics: ProxyMetrics
   private let caller: StoreEffectExecutor?
   private let balancer: LoadBalancerNodeComponent
-  private let feed: NetworkRecordSource
+  private let recordSource: NetworkRecordSource
   private let ingress: IngressServer?
   private let bgp: BGPSpeaker?
   private let keyPublisher: WireGuardKeyPublisher?
@@ -75,7 +75,8 @@ public final class ProxyProcess {
         host.enqueue(.cached($0))
       }
     }
-    feed = try NetworkRecordSource(origin, loop: loop, logger: logger) { [ingress, balancer] in
+    recordSource = try NetworkRecordSource(origin, loop: loop, logger: logger) {
+      [ingress, balancer] in
       bgp?.apply($0)
       keyPublisher?.apply($0)
       host.enqueue(.batch(cache?.saveAndReturnChangesToApply($0) ?? $0))
@@ -107,7 +108,7 @@ public final class ProxyProcess {
   /// Deletes the status report, then runs `body`. The rules stay, so traffic is not interrupted.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
-    feed.close()
+    recordSource.close()
     ingress?.close()
     bgp?.close()
     keyPublisher?.close()

@@ -40,7 +40,7 @@ final class ClusterRoutes {
     var differences = 0
     // Even a node without pods forwards NodePort traffic.
     if try mapErrorToProxyFailure(
-      to: "enable IP forwarding", { try IPStack.enableForwarding(family) })
+      to: "enable IP forwarding", { try IPSysctls.enableForwarding(family) })
     {
       differences += 1
     }

@@ -17,7 +17,7 @@ final class HostAddressMonitor: EventSource {
       try NetlinkSocket(.route)
     }
     try mapErrorToProxyFailure(to: "watch the host's addresses") {
-      for family in IPStack.families {
+      for family in IPSysctls.families {
         try notifications.join(group: LinkAddress.notificationGroup(family))
       }
       try loop.register(notifications.rawValue, .readable, self)
@@ -28,7 +28,7 @@ final class HostAddressMonitor: EventSource {
   static func readAddresses() throws(ProxyFailure) -> Set<IPAddress> {
     try mapErrorToProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
-      let all = try IPStack.families.flatMap { try kernel.addresses($0) }
+      let all = try IPSysctls.families.flatMap { try kernel.addresses($0) }
       return Set(all.filter(\.servesNodePorts).map(\.address))
     }
   }

@@ -12,7 +12,7 @@ struct UpstreamServers {
 
   private struct Server {
     let address: String
-    var fault: ServerFailure?
+    var failure: ServerFailure?
   }
 
   private struct ServerFailure {
@@ -36,21 +36,23 @@ struct UpstreamServers {
   /// Returns the upstreams in configured order, with unresponsive ones last and looping ones
   /// omitted.
   mutating func orderedAddresses(at now: Instant) -> ArraySlice<String> {
-    for index in servers.indices where servers[index].fault.map({ $0.until <= now }) == true {
-      servers[index].fault = nil
+    for index in servers.indices where servers[index].failure.map({ $0.until <= now }) == true {
+      servers[index].failure = nil
     }
-    let usable = servers.filter { $0.fault == nil } + servers.filter { $0.fault?.isLoop == false }
+    let usable =
+      servers.filter { $0.failure == nil } + servers.filter { $0.failure?.isLoop == false }
     return usable.map(\.address).prefix(Self.attemptsMax)
   }
 
   /// Records that an upstream did not respond. If the failure is new, returns the probe to send to
   /// it.
   mutating func recordFailure(of address: String, at now: Instant) -> Question? {
-    guard let index = servers.firstIndex(where: { $0.address == address && $0.fault == nil }) else {
+    guard let index = servers.firstIndex(where: { $0.address == address && $0.failure == nil })
+    else {
       return nil
     }
     let probe = DomainName("\(random.next()).\(random.next())").map { Question($0, .hinfo) }
-    servers[index].fault = ServerFailure(until: now + Self.penalty, probe: probe)
+    servers[index].failure = ServerFailure(until: now + Self.penalty, probe: probe)
     return probe
   }
 
@@ -58,9 +60,9 @@ struct UpstreamServers {
   /// it.
   mutating func detectLoop(of question: Question) -> String? {
     guard question.type == .hinfo,
-      let index = servers.firstIndex(where: { $0.fault?.probe == question })
+      let index = servers.firstIndex(where: { $0.failure?.probe == question })
     else { return nil }
-    servers[index].fault?.isLoop = true
+    servers[index].failure?.isLoop = true
     return servers[index].address
   }
 }

@@ -9,8 +9,8 @@ import Objects
 /// A broken watch is invisible to the consumer, because a relist is delivered as the equivalent
 /// changes.
 public struct NetworkRecordWatcher: Core, Sendable {
-  private var feed: PrefixWatcher
-  private var known = DeliveredRecords()
+  private var prefixWatcher: PrefixWatcher
+  private var deliveredRecords = DeliveredRecords()
   private var balancers: [IPAddress: LoadBalancerAddressRecord] = [:]
   private var wireGuardKeys: [String: WireGuardKey] = [:]
 
@@ -28,7 +28,7 @@ public struct NetworkRecordWatcher: Core, Sendable {
   }
 
   public init(entropy: UInt64) {
-    feed = PrefixWatcher(NetworkRecordKey.prefix, entropy: entropy)
+    prefixWatcher = PrefixWatcher(NetworkRecordKey.prefix, entropy: entropy)
   }
 
   public mutating func step(
@@ -36,28 +36,28 @@ public struct NetworkRecordWatcher: Core, Sendable {
   ) {
     for event in events {
       switch event {
-      case .start: feed.start { effects.append(.store($0)) }
+      case .start: prefixWatcher.start { effects.append(.store($0)) }
       case .tick: updateRecords(nil, now: moment.instant, &effects)
       case .store(let event): updateRecords(event, now: moment.instant, &effects)
       }
     }
-    if let due = feed.informer.nextDue { effects.append(.wake(due)) }
+    if let due = prefixWatcher.informer.nextDue { effects.append(.wake(due)) }
   }
 
   private mutating func updateRecords(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect])
   {
-    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
+    switch prefixWatcher.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
       let previousBalancers = exchange(&balancers, with: [:])
       let previousKeys = exchange(&wireGuardKeys, with: [:])
       var batch = decode(values, &effects)
-      batch.changes = known.replaceRecords(with: batch.changes)
+      batch.changes = deliveredRecords.replaceRecords(with: batch.changes)
       batch.balancers = balancers == previousBalancers ? nil : balancers
       batch.wireGuardKeys = wireGuardKeys == previousKeys ? nil : wireGuardKeys
       effects.append(.deliver(batch))
     case .changed(let changes):
       let batch = decode(changes, &effects)
-      for change in batch.changes { known.apply(change) }
+      for change in batch.changes { deliveredRecords.apply(change) }
       let hasOtherChanges = batch.balancers != nil || batch.wireGuardKeys != nil
       if !batch.changes.isEmpty || batch.wantsAcknowledgement || hasOtherChanges {
         effects.append(.deliver(batch))
@@ -72,7 +72,7 @@ public struct NetworkRecordWatcher: Core, Sendable {
   private mutating func decode(_ changes: [Informer.Change], _ effects: inout [Effect])
     -> NetworkChangeBatch
   {
-    var batch = NetworkChangeBatch([], revision: feed.informer.revision)
+    var batch = NetworkChangeBatch([], revision: prefixWatcher.informer.revision)
     batch.changes.reserveCapacity(changes.count)
     var hasKeyChanges = false
     for change in changes {

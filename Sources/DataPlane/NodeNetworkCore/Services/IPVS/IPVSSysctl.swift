@@ -9,7 +9,7 @@ public struct IPVSSysctl: Equatable, Sendable {
   public static let tracking = IPVSSysctl(name: "conntrack", value: 1)
 
   /// Lists the settings for a kernel, whose release is given as `uname -r` prints it.
-  public static func requiredSettings(forKernel release: String) -> [IPVSSysctl] {
+  public static func requiredSysctls(forKernel release: String) -> [IPVSSysctl] {
     let version = release.split { !$0.isNumber }.prefix(2).compactMap { Int($0) }
     return [
       tracking,

@@ -10,7 +10,7 @@ public struct ConntrackSysctl: Equatable, Sendable {
   /// Whether all network namespaces share the value. Only the initial namespace can change it.
   public var isGlobal: Bool { kernelDefault == nil }
 
-  public static func defaultSettings(processorCount: Int) -> [ConntrackSysctl] {
+  public static func defaultSysctls(processorCount: Int) -> [ConntrackSysctl] {
     let entries = max(32_768 * processorCount, 131_072)
     return [
       ConntrackSysctl(name: "nf_conntrack_max", value: entries, kernelDefault: nil),

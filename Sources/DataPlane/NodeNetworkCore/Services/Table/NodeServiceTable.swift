@@ -19,7 +19,7 @@ public struct NodeServiceTable: Sendable {
   private var services: [ServiceName: ServiceEntry] = [:]
   /// The claims by frontend. Losing claims are kept, so that the next one takes over when the
   /// winner is removed.
-  private var claims: [Frontend: [FrontendCandidate]] = [:]
+  private var candidatesByFrontend: [Frontend: [FrontendCandidate]] = [:]
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
   private var servicesByTopology: Set<ServiceName> = []
@@ -32,7 +32,7 @@ public struct NodeServiceTable: Sendable {
     /// Slices may come before their Service, and may outlive it.
     var record: ServiceRecord?
     var slices: [String: EndpointsRecord] = [:]
-    var claimed: [Frontend] = []
+    var candidateFrontends: [Frontend] = []
     var isStale = false
   }
 
@@ -60,7 +60,7 @@ public struct NodeServiceTable: Sendable {
     if services.isEmpty {
       let expected = changes.count / 2
       services.reserveCapacity(expected)
-      claims.reserveCapacity(expected)
+      candidatesByFrontend.reserveCapacity(expected)
       rows.reserveCapacity(expected)
     }
     for change in changes {
@@ -126,8 +126,8 @@ public struct NodeServiceTable: Sendable {
     changes.reserveCapacity(touched.count)
     for frontend in touched {
       let old = rows[frontend]
-      let new = claims[frontend]?.min { $0.takesPrecedenceOver($1) }?.row
-      if new == nil { claims[frontend] = nil }
+      let new = candidatesByFrontend[frontend]?.min { $0.takesPrecedenceOver($1) }?.row
+      if new == nil { candidatesByFrontend[frontend] = nil }
       guard new != old else { continue }
       rows[frontend] = new
       changes.append(ServiceTableChange(frontend, old: old, new: new))
@@ -141,8 +141,10 @@ public struct NodeServiceTable: Sendable {
     guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
     crashContext.set("service", name.namespace, name.name)
     defer { crashContext.clear() }
-    for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
-    touched += entry.claimed
+    for frontend in entry.candidateFrontends {
+      candidatesByFrontend[frontend]?.removeAll { $0.service == name }
+    }
+    touched += entry.candidateFrontends
 
     var newClaims: [FrontendCandidate] = []
     truncated.remove(name)
@@ -153,9 +155,9 @@ public struct NodeServiceTable: Sendable {
         of: name, record, slices: entry.slices, isTruncated: &isTruncated)
       if isTruncated { truncated.insert(name) }
     }
-    for claim in newClaims { claims[claim.frontend, default: []].append(claim) }
-    entry.claimed = newClaims.map(\.frontend)
-    touched += entry.claimed
+    for claim in newClaims { candidatesByFrontend[claim.frontend, default: []].append(claim) }
+    entry.candidateFrontends = newClaims.map(\.frontend)
+    touched += entry.candidateFrontends
 
     entry.isStale = false
     services[name] = entry.record == nil && entry.slices.isEmpty ? nil : entry

@@ -95,13 +95,13 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
-  func diagnose(_ object: StoredObject) async throws -> Diagnosis {
+  func diagnose(_ object: StoredObject) async throws -> ObjectDiagnosis {
     let query = [
       "resource": object.objectKey?.kind.qualifiedPlural ?? "", "namespace": object.meta.namespace,
       "name": object.meta.name,
     ].sorted(by: <).map { "\($0)=\(PercentEncoding.encoded($1))" }.joined(separator: "&")
     let json = try await sendKeelsonOnlyRequest("GET", "/page/api/why?\(query)")
-    return Diagnosis(
+    return ObjectDiagnosis(
       sentence: json.memberText("sentence"), details: json.memberText("details"),
       hasCause: json.stringArrayMember("chain").count > 1 || !json.memberText("remedy").isEmpty)
   }

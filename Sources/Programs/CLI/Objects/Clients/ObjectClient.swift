@@ -6,7 +6,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The operations of the object commands, on the store or through the API; see `ClusterTarget`.
+/// The operations of the object commands, on the store or through the API; see `ClusterAccessMode`.
 protocol ObjectClient: Sendable {
   /// The namespace in which `apply`, `delete` and `why` operate.
   var namespace: String { get }
@@ -33,13 +33,13 @@ protocol ObjectClient: Sendable {
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String?
 
   /// Returns the output of `keelson why`.
-  func diagnose(_ object: StoredObject) async throws -> Diagnosis
+  func diagnose(_ object: StoredObject) async throws -> ObjectDiagnosis
   /// Returns the output of `keelson plan -o json`.
   func plan(_ request: ForecastRequest) async throws -> JSONValue
 }
 
 /// The explanation of an object's state.
-struct Diagnosis {
+struct ObjectDiagnosis {
   let sentence: String
   /// The scheduler's result for each node.
   let details: String

@@ -71,10 +71,10 @@ struct StoreObjectClient: ObjectClient {
     try await applier.run(manifests, onApplied)
   }
 
-  func diagnose(_ object: StoredObject) async throws -> Diagnosis {
+  func diagnose(_ object: StoredObject) async throws -> ObjectDiagnosis {
     let explanation = try await access.explainStatus(
       of: object, scheduling: values.loadSchedulerConfiguration())
-    return Diagnosis(
+    return ObjectDiagnosis(
       sentence: explanation.sentence, details: explanation.details,
       hasCause: explanation.chain.count > 1 || explanation.suggestion != nil)
   }

@@ -8,7 +8,7 @@ import Reconcilers
 public enum WorkloadSimulation {
   private static var scenarios: [any WorkloadScenario.Type] {
     [
-      AutoscalerScenario.self, ConfigurationScenario.self, ReplicationControllerScenario.self,
+      AutoscalerScenario.self, ConfigMapRolloutScenario.self, ReplicationControllerScenario.self,
       DaemonSetScenario.self, StatefulSetScenario.self, StorageScenario.self, JobScenario.self,
       JobExpiryScenario.self, CronJobScenario.self, CertificateScenario.self,
       DisruptionScenario.self, PreemptionScenario.self, CanaryScenario.self,
@@ -43,13 +43,13 @@ public enum WorkloadSimulation {
       if plan.groups.contains(["others"]) {
         plan.groups = [scenario.reconcilers.prefix(1).map(\.name), ["others", "scheduler"]]
       }
-      return CompleteWorkloadScenario(scenario)
+      return WorkloadClusterScenario(scenario)
     }
   }
 }
 
 /// A `WorkloadScenario` plus the `default` namespace and the reconcilers that every pod needs.
-private struct CompleteWorkloadScenario: ClusterScenario {
+private struct WorkloadClusterScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
   private let scenario: any WorkloadScenario
 

@@ -7,7 +7,7 @@ enum ModelAgentJob: CaseIterable {
 }
 
 extension ModelCluster {
-  mutating func perform(_ job: ModelAgentJob, on host: Int) throws -> [ModelEffect] {
+  mutating func perform(_ job: ModelAgentJob, on host: Int) throws -> [ModelAtomicAction] {
     switch job {
     case .watch: return try runWatchJob(on: host)
     case .renew: return try renewCertificates(on: host)
@@ -22,13 +22,13 @@ extension ModelCluster {
         return try rotateCA(on: host, isRequested: false)
       }
     case .checkRemoval: if isRemoved(host) { return Self.shutdownEffects(host, isRemoved: true) }
-    case .notify: notifyReplacedServers(from: host)
+    case .notify: notifyPreRestoreServers(from: host)
     case .checkServing: checkServingAfterRestore(on: host, restore: nil)
     }
     return []
   }
 
-  private mutating func runWatchJob(on host: Int) throws -> [ModelEffect] {
+  private mutating func runWatchJob(on host: Int) throws -> [ModelAtomicAction] {
     let (store, own) = (try storeIndex(for: host), try localHostRecord(of: host))
     let snapshot = stores[store]
     var agent = hosts[host].processes?.agent ?? ModelHost.Agent()
@@ -53,7 +53,7 @@ extension ModelCluster {
 
   private mutating func perform(
     _ step: HostAgentPlan.Step, on host: Int, _ store: Int, as snapshot: ModelClusterStore
-  ) throws -> [ModelEffect] {
+  ) throws -> [ModelAtomicAction] {
     switch step {
     case .saveHistory(let history):
       if history != hosts[host].files.history { hosts[host].files.history = history }
@@ -107,8 +107,8 @@ extension ModelCluster {
     stores[store].commit([.putReport(uid: own.uid, report)])
   }
 
-  private static func shutdownEffects(_ host: Int, isRemoved: Bool) -> [ModelEffect] {
-    let stop = ModelEffect.withoutFollowUps("stop the host") { cluster in
+  private static func shutdownEffects(_ host: Int, isRemoved: Bool) -> [ModelAtomicAction] {
+    let stop = ModelAtomicAction.withoutFollowUps("stop the host") { cluster in
       cluster.hosts[host].processes = nil
       guard isRemoved, let uid = cluster.hosts[host].files.plan?.uid else { return }
       cluster.hosts[host].files.history.recordHosts(HostList(), removed: [uid])

@@ -18,7 +18,7 @@ extension ModelCluster {
   }
 
   /// Renews due certificates. A control plane host signs its own, and other hosts request theirs.
-  mutating func renewCertificates(on host: Int) throws -> [ModelEffect] {
+  mutating func renewCertificates(on host: Int) throws -> [ModelAtomicAction] {
     guard hosts[host].roles.contains(.controlPlane) else {
       return hasCurrentCertificate(host) ? [] : try requestCertificates(for: host)
     }
@@ -35,7 +35,7 @@ extension ModelCluster {
   /// Requests certificates from a control plane host. If `address` is given, the CAs of that server
   /// replace the host's CAs, even if the host's are newer.
   mutating func requestCertificates(for host: Int, from address: IPv4Address? = nil) throws
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     for server in bootstrapServers(of: host, at: address.map { [$0] }) {
       guard let credentials = try? renewCredentials(host, on: server) else { continue }
@@ -100,7 +100,7 @@ extension ModelCluster {
   }
 
   static func saveCredentialsEffects(_ credentials: ModelHost.Credentials, on host: Int)
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     [
       .withoutFollowUps("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
@@ -123,12 +123,12 @@ extension ModelCluster {
 
   /// Simulates `keelson certs rotate-ca` if `isRequested` is set. Otherwise performs the automatic
   /// CA rotation steps that are due.
-  func rotateCA(on host: Int, isRequested: Bool) throws -> [ModelEffect] {
+  func rotateCA(on host: Int, isRequested: Bool) throws -> [ModelAtomicAction] {
     let includesOwn = hosts[host].otherHosts(with: .store).isEmpty
     guard let current = stores[try storeIndex(for: host, includesOwn: includesOwn)].caBundle else {
       throw UnavailableError(operation: "read the CAs")
     }
-    let commit = ModelEffect("store the CAs") { cluster in
+    let commit = ModelAtomicAction("store the CAs") { cluster in
       let store = try cluster.storeIndex(for: host, includesOwn: includesOwn)
       guard cluster.stores[store].caBundle == current else {
         throw UnavailableError(operation: "update the CAs")
@@ -149,11 +149,11 @@ extension ModelCluster {
     }
     return
       (hosts[host].files.caBundle == current ? [] : Self.applyCABundleEffects(current, on: host))
-      + [ModelEffect("renew") { try $0.renewCertificates(on: host) }, commit]
+      + [ModelAtomicAction("renew") { try $0.renewCertificates(on: host) }, commit]
   }
 
   /// Simulates `keelson certs replace-ca`, and the manual copying of the new CAs to other hosts.
-  mutating func replaceCAs(on host: Int, copyingTo others: [Int]) -> [ModelEffect] {
+  mutating func replaceCAs(on host: Int, copyingTo others: [Int]) -> [ModelAtomicAction] {
     guard var next = hosts[host].files.caBundle else { return [] }
     let plan = CARotationPlan(now: time(on: host), validity: certificateSettings)
     for step in plan.replacementSteps(from: next.rotationState) {
@@ -171,11 +171,12 @@ extension ModelCluster {
       }
   }
 
-  private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect]
+  private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int)
+    -> [ModelAtomicAction]
   {
     [
       .withoutFollowUps("save the CAs") { $0.hosts[host].save(caBundle) },
-      ModelEffect("renew") { try $0.renewCertificates(on: host) },
+      ModelAtomicAction("renew") { try $0.renewCertificates(on: host) },
     ]
   }
 }

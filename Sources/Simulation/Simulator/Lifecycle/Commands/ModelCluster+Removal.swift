@@ -3,7 +3,7 @@ import ClusterCore
 
 /// Simulates `keelson reset` and `keelson hosts remove`.
 extension ModelCluster {
-  func removeHost(_ name: String, on host: Int) throws -> [ModelEffect] {
+  func removeHost(_ name: String, on host: Int) throws -> [ModelAtomicAction] {
     let store = try storeIndex(for: host)
     let list = updatedHostHistory(of: host, adding: store).includingUnregisteredHosts(
       stores[store].records.list)
@@ -14,7 +14,7 @@ extension ModelCluster {
     return removalEffects(of: record, on: host, includesOwn: true)
   }
 
-  func resetHost(_ host: Int, isForced: Bool) throws -> [ModelEffect] {
+  func resetHost(_ host: Int, isForced: Bool) throws -> [ModelAtomicAction] {
     guard let own = hosts[host].files.plan else { return [] }
     var record: HostRecord?
     let includesOwn = hosts[host].otherHosts(with: .store).isEmpty
@@ -40,7 +40,7 @@ extension ModelCluster {
   }
 
   private func removalEffects(of record: HostRecord, on host: Int, includesOwn: Bool)
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     HostRemovalPlan.storeSteps(bug: bug).mapToEffects { cluster, step in
       let store = try cluster.storeIndex(for: host, includesOwn: includesOwn)

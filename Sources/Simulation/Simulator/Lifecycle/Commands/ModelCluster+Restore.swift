@@ -11,7 +11,7 @@ extension ModelCluster {
       manifest: manifest, files: hosts[host].files, store: stores[try storeIndex(for: host)])
   }
 
-  mutating func restore(on host: Int) throws -> [ModelEffect] {
+  mutating func restore(on host: Int) throws -> [ModelAtomicAction] {
     guard let backup else { return [] }
     let files = hosts[host].files
     var observed = RestoreObservedState(manifest: backup.manifest, now: time(on: host))
@@ -46,7 +46,7 @@ extension ModelCluster {
   private mutating func perform(
     _ step: RestoreStep, on host: Int, from backup: ModelBackup, as restored: RestoredHosts,
     replacing old: [HostRecord]
-  ) throws -> [ModelEffect] {
+  ) throws -> [ModelAtomicAction] {
     switch step {
     case .confirm: break
     case .prepareStore:
@@ -61,7 +61,7 @@ extension ModelCluster {
       return [
         .withoutFollowUps("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
         .withoutFollowUps("save the old servers") {
-          $0.hosts[host].files.replacedServers.add(old, bug: bug)
+          $0.hosts[host].files.preRestoreServers.add(old, bug: bug)
         },
         .withoutFollowUps("save the time") { cluster in
           let now = cluster.time(on: host)
@@ -82,16 +82,16 @@ extension ModelCluster {
     return []
   }
 
-  private static func updateHosts(on host: Int, to restored: RestoredHosts) -> [ModelEffect] {
-    let records = ModelEffect("update the records") { cluster in
+  private static func updateHosts(on host: Int, to restored: RestoredHosts) -> [ModelAtomicAction] {
+    let records = ModelAtomicAction("update the records") { cluster in
       let store = try cluster.storeIndex(for: host)
       return restored.hostRecordsToWrite(replacing: cluster.stores[store].records.list).map {
         record in
         .withoutFollowUps("store a record") { $0.put(record, in: store) }
       }
     }
-    func repeatRemovalsEffect() -> ModelEffect {
-      ModelEffect("repeat a removal") { cluster in
+    func repeatRemovalsEffect() -> ModelAtomicAction {
+      ModelAtomicAction("repeat a removal") { cluster in
         let store = try cluster.storeIndex(for: host)
         let records = cluster.stores[store].records
         guard restored.history.excludingRemovedHosts(records.list) != records.list else {
@@ -101,7 +101,7 @@ extension ModelCluster {
         return [repeatRemovalsEffect()]
       }
     }
-    let caBundle = ModelEffect.withoutFollowUps("store the CAs") { cluster in
+    let caBundle = ModelAtomicAction.withoutFollowUps("store the CAs") { cluster in
       let store = try cluster.storeIndex(for: host)
       var newest = [cluster.stores[store].caBundle, cluster.hosts[host].files.caBundle]
         .compactMap(\.self).max { $0.generation < $1.generation }
@@ -112,15 +112,15 @@ extension ModelCluster {
     }
     let member = ModelHost.Processes(versions: [:], isMemberOnly: true, isLoopbackOnly: true)
     return [
-      ModelEffect("renew") { try $0.renewCertificates(on: host) },
+      ModelAtomicAction("renew") { try $0.renewCertificates(on: host) },
       .withoutFollowUps("start the member") { $0.hosts[host].processes = member },
       records, repeatRemovalsEffect(), caBundle,
       .withoutFollowUps("stop the member") { $0.hosts[host].processes = nil },
     ]
   }
 
-  mutating func reconnect(_ host: Int, to address: IPv4Address) throws -> [ModelEffect] {
-    let decision = ModelEffect("check the member") { cluster in
+  mutating func reconnect(_ host: Int, to address: IPv4Address) throws -> [ModelAtomicAction] {
+    let decision = ModelAtomicAction("check the member") { cluster in
       var member: StoreMemberJoinPlan?
       if cluster.hosts[host].roles.contains(.store) {
         let store = try cluster.storeIndex(for: host, includesOwn: false)

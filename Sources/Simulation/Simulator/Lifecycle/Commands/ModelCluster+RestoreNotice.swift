@@ -4,12 +4,12 @@ import ClusterCore
 /// Simulates how host agents resolve a conflict between a restored cluster and the original
 /// cluster.
 extension ModelCluster {
-  mutating func notifyReplacedServers(from host: Int) {
-    var replaced = hosts[host].files.replacedServers
+  mutating func notifyPreRestoreServers(from host: Int) {
+    var replaced = hosts[host].files.preRestoreServers
     guard !replaced.addresses.isEmpty else { return }
     replaced.update(servers: hosts[host].files.servers)
-    if replaced != hosts[host].files.replacedServers {
-      hosts[host].files.replacedServers = replaced
+    if replaced != hosts[host].files.preRestoreServers {
+      hosts[host].files.preRestoreServers = replaced
     }
     for receiver in replaced.addresses.compactMap(self.host(at:)) {
       guard hosts[receiver].runsAgent, let old = hosts[receiver].files.plan, old.roles.isServer,

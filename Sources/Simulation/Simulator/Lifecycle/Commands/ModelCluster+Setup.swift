@@ -3,7 +3,7 @@ import ClusterCore
 
 /// Simulates `keelson init` and `keelson join`.
 extension ModelCluster {
-  func initialize(_ host: Int) throws -> [ModelEffect] {
+  func initialize(_ host: Int) throws -> [ModelAtomicAction] {
     try setupPlan(of: host).initSteps().mapToEffects { cluster, step in
       cluster.perform(step, on: host)
       return []
@@ -11,7 +11,7 @@ extension ModelCluster {
   }
 
   func join(_ host: Int, through server: Int, roles: HostRoles, replacing uid: String?) throws
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     let joiningHost = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
     var request = JoinRequest(joiningHost: joiningHost, podRange: Self.podRange)
@@ -42,7 +42,7 @@ extension ModelCluster {
 
   private mutating func perform(
     _ step: HostSetupPlan.JoinStep, _ request: JoinRequest, on host: Int, server: Int
-  ) throws -> [ModelEffect] {
+  ) throws -> [ModelAtomicAction] {
     switch step {
     case .createSecret:
       let secret = nextID()

@@ -6,26 +6,26 @@ extension ModelCluster {
   /// Returns the effect that starts a host. `waits` is whether it waits for the processes to be
   /// ready. A host with an unfinished restore starts only if `isRestoring` is set.
   static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false)
-    -> ModelEffect
+    -> ModelAtomicAction
   {
-    ModelEffect("up") { cluster in
+    ModelAtomicAction("up") { cluster in
       let (own, files) = (try cluster.localHostRecord(of: host), cluster.hosts[host].files)
       guard isRestoring || files.journal == nil else {
         throw LifecycleError.restoreUnfinished(directory: own.name)
       }
-      var plan = StartPlan(host: own)
+      var plan = HostStartPlan(host: own)
       (plan.servers, plan.isRemoved) = (files.servers, files.history.removed.contains(own.uid))
       (plan.hasMemberData, plan.waits) = (files.member != nil, waits)
       plan.replacedBy = files.conflict.replacedBy
-      plan.hasReplacedServers = !files.replacedServers.addresses.isEmpty
+      plan.hasPreRestoreServers = !files.preRestoreServers.addresses.isEmpty
       return try plan.steps().filter { !isRestoring || $0 != .checkAPIAddress }.mapToEffects {
         try $0.perform($1, own, on: host)
       }
     }
   }
 
-  private mutating func perform(_ step: StartPlan.Step, _ own: HostRecord, on host: Int) throws
-    -> [ModelEffect]
+  private mutating func perform(_ step: HostStartPlan.Step, _ own: HostRecord, on host: Int) throws
+    -> [ModelAtomicAction]
   {
     switch step {
     case .renewCertificates:
@@ -81,7 +81,7 @@ extension ModelCluster {
   }
 
   private mutating func perform(_ step: StoreMemberJoinPlan.Step, on host: Int) throws
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     switch step {
     case .remove(let id):
@@ -94,13 +94,13 @@ extension ModelCluster {
     return []
   }
 
-  private func checkRegistration(of own: HostRecord, on host: Int) throws -> [ModelEffect] {
+  private func checkRegistration(of own: HostRecord, on host: Int) throws -> [ModelAtomicAction] {
     guard let store = try? storeIndex(for: host, includesOwn: false) else {
       if isRemoved(host) { throw LifecycleError.hostRemoved(own.name) }
       return []
     }
     let step = try registrationPlan(of: own, on: host, store).stepAtStart()
-    let check = ModelEffect.withoutFollowUps("check the member") { cluster in
+    let check = ModelAtomicAction.withoutFollowUps("check the member") { cluster in
       guard cluster.hosts[host].files.member != nil else { return }
       let store = cluster.stores[store]
       try store.memberPlan(for: own).requireMemberListed(
@@ -119,7 +119,7 @@ extension ModelCluster {
 
   /// Performs a step of the host's registration. Throws `HostList.Rejection` if it must not run.
   mutating func perform(_ step: HostRegistrationPlan.Step, on host: Int, _ store: Int) throws
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     switch step {
     case .register(let record): try register(record, on: host, in: store)
@@ -154,7 +154,7 @@ extension ModelCluster {
     let uid = hosts[host].files.plan?.uid ?? ""
     return ([host] + bootstrapServers(of: host).prefix(1)).contains {
       hosts[$0].files.history.removed.contains(uid)
-        && !hosts[$0].files.replacedServers.contains(uid: uid)
+        && !hosts[$0].files.preRestoreServers.contains(uid: uid)
     }
   }
 }

@@ -3,14 +3,14 @@ import ClusterCore
 
 /// Simulates `keelson upgrade apply` and `keelson upgrade rollback`.
 extension ModelCluster {
-  func upgrade(_ host: Int) throws -> [ModelEffect] {
+  func upgrade(_ host: Int) throws -> [ModelAtomicAction] {
     let version = hosts[host].installedVersion
     return try upgradePlan(of: host, to: version).steps().mapToEffects {
       try $0.perform($1, on: host, to: version)
     }
   }
 
-  func rollBack(_ host: Int) throws -> [ModelEffect] {
+  func rollBack(_ host: Int) throws -> [ModelAtomicAction] {
     guard let version = hosts[host].files.previousVersion else { return [] }
     return try upgradePlan(of: host, to: version).rollbackSteps().mapToEffects {
       try $0.perform($1, on: host, to: version)
@@ -29,7 +29,7 @@ extension ModelCluster {
   }
 
   private mutating func perform(_ step: UpgradePlan.Step, on host: Int, to version: Int) throws
-    -> [ModelEffect]
+    -> [ModelAtomicAction]
   {
     let oldest = hosts[host].processes?.versions.values.min()
     switch step {

@@ -34,7 +34,7 @@ struct ModelHost {
     var member: MemberData?
     var memberDraft: MemberData?
     var journal: RestoreJournal?
-    var replacedServers = PreRestoreServers()
+    var preRestoreServers = PreRestoreServers()
     var conflict = RestoreConflict()
     var tableVersion = 1
     var previousVersion: Int?

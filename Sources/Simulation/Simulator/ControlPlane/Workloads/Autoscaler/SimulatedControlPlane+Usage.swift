@@ -5,7 +5,7 @@ import ReconcilerKit
 extension SimulatedControlPlane {
   /// Simulates the metrics API by querying the hollow nodes. It occasionally fails during the fault
   /// phase.
-  func queryUsage(_ request: PodMetricsRequest) -> PodMetricsResponse.Outcome {
+  func queryPodMetrics(_ request: PodMetricsRequest) -> PodMetricsResponse.Outcome {
     if !isFaultFree, world.random.oneIn(10) {
       return .failed(reason: "no API server answers")
     }

@@ -1,0 +1,79 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+
+/// Writes the keys and settings of a backup to the cluster directory.
+///
+/// A file that exists is kept. A host of the cluster therefore keeps CAs that are newer than the
+/// backup, and a new host keeps the configuration files that the user has prepared.
+struct BackupFileRestorer {
+  let archive: BackupArchive
+  let target: RestoredHostConfiguration
+  let directory: ClusterDirectory
+  let steps: StepPrinter
+
+  static let encryptionKey = "pki/store-encryption.key"
+
+  func install() throws {
+    if !Files.exists(directory.clusterFile) { try moveKeysAside() }
+    let generated = ["cluster.json", "servers.json", "pki/host-history.json"]
+    for (name, contents) in archive.clusterFiles.sorted(by: { $0.key < $1.key })
+    where !generated.contains(name) && !name.hasPrefix(bytes: FlagReferencedFile.entryPrefix) {
+      let path = "\(directory.path)/\(name)"
+      if !Files.exists(path) {
+        let isPublic = name.hasSuffix(bytes: ".crt") || name.hasSuffix(bytes: ".pub")
+        try Files.update(path, to: contents, mode: isPublic ? 0o644 : 0o600)
+      } else if name.hasSuffix(bytes: ".yaml"), try Files.read(path) != contents {
+        steps.printStep("settings", "kept \(path), which differs from the backup")
+      }
+    }
+    for file in FlagReferencedFile.all(of: target.plan) {
+      guard let contents = archive.clusterFiles[file.entry] else { continue }
+      if !Files.exists(file.path) {
+        try Files.update(file.path, to: contents)
+        steps.printStep("settings", "restored \(file.path) for --\(file.flag)")
+      } else if (try? Files.read(file.path)) != contents {
+        steps.printStep("settings", "kept \(file.path), which differs from the backup")
+      }
+    }
+    if let hosts = target.hosts {
+      var replaced = try PreRestoreServers(in: directory)
+      replaced.add(target.oldHosts)
+      try replaced.save(in: directory)
+      try directory.updateRestoreConflict {
+        ($0.restored, $0.replacedBy) = (Machine.wallTime(), nil)
+      }
+      try hosts.history.save(in: directory)
+      try HostMembership.saveServers(HostList(), in: directory)
+    }
+    try Files.replace(directory.clusterFile, with: target.plan.encoded)
+    steps.printStep("keys and settings", "restored to \(directory.path)")
+  }
+
+  /// Moves existing keys out of the way, because keys in a directory without a cluster may belong
+  /// to another cluster.
+  private func moveKeysAside() throws {
+    let names = try Files.list(directory.pki).filter {
+      "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberDataDirectory.previousPrefix)
+    }
+    if let previous = try MemberDataDirectory.moveAside(names, in: directory.pki) {
+      steps.printStep("previous keys", previous)
+    }
+  }
+}
+
+extension ClusterDirectory {
+  var restoreJournalFile: String { run + "/restore.json" }
+
+  func readRestoreJournal() throws -> RestoreJournal? {
+    RestoreJournal(try Files.readJSON(restoreJournalFile))
+  }
+
+  /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
+  func requireNoInterruptedRestore() throws {
+    guard Files.exists(restoreJournalFile) else { return }
+    throw CommandError(.restoreUnfinished(directory: path))
+  }
+}
