@@ -44,6 +44,16 @@ def json_lists(client: Client, size: int, measuring: Measuring) -> None:
             client.expect_pods(size)
 
 
+def tables(client: Client, size: int, measuring: Measuring) -> None:
+    """40 lists of all pods as a table, as `kubectl get` sends them."""
+    deploy(client, names(size // REPLICAS), REPLICAS)
+    expected = pod_names(client)
+    with measuring():
+        for _ in range(LISTS):
+            table = client.api.call("GET", path("pods"), headers={"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"})
+            assert {row["cells"][0] for row in table["rows"]} == expected
+
+
 def protobuf_watches(client: Client, size: int, measuring: Measuring) -> None:
     """20 protobuf watches of pods during a rolling update."""
     apps = names(size // REPLICAS)
@@ -81,6 +91,24 @@ def protobuf_updates(client: Client, size: int, measuring: Measuring) -> None:
     with measuring():
         client.for_each(renew, apps)
     assert [lease["spec"]["holderIdentity"] for lease in client.items("leases")] == [f"holder-{REPEATS}"] * size
+
+
+def protobuf_writes(client: Client, size: int, measuring: Measuring) -> None:
+    """A protobuf create, status update and deletion of each pod, as a controller sends them."""
+    # No scheduler has this name, so only the client writes the pods.
+    spec = manifests.template("pod")["spec"] | {"schedulerName": "none"}
+    pod = client.api.call("POST", f"{path('pods')}?dryRun=All", {"metadata": {"name": "pod-000000"}, "spec": spec},
+                          headers={"Accept": protobuf.MEDIA_TYPE})
+
+    def write(name: str) -> None:
+        created = client.api.call("POST", path("pods"), pod.replace(b"pod-000000", name.encode()), headers=protobuf.HEADERS)
+        client.api.call("PUT", path("pods", f"{name}/status"), created.replace(b"Pending", b"Running"), headers=protobuf.HEADERS)
+        deleted = client.api.call("DELETE", path("pods", name), headers=protobuf.HEADERS)
+        assert protobuf.name(protobuf.unwrap(deleted)) == name and b"Running" in deleted
+
+    with measuring():
+        client.for_each(write, [f"pod-{number:06}" for number in range(size)])
+    assert not pod_names(client)
 
 
 def helm_releases(client: Client, size: int, measuring: Measuring) -> None:
@@ -154,5 +182,5 @@ def idle(client: Client, size: int, measuring: Measuring) -> None:
 
 
 ALL = {workload.__name__.replace("_", "-"): workload for workload in [
-    first_list, protobuf_lists, json_lists, protobuf_watches, protobuf_updates, helm_releases, unchanged_applies, patches,
-    operator, idle]}
+    first_list, protobuf_lists, json_lists, tables, protobuf_watches, protobuf_updates, protobuf_writes, helm_releases,
+    unchanged_applies, patches, operator, idle]}
