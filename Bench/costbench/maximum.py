@@ -2,16 +2,22 @@
 """Runs Kubernetes' published maximum on Keelson: 5,000 nodes, 150,000 pods and 10,000 Services. It needs root.
 
 Each Service selects a Deployment of 15 pods with one small container. Once all are ready, pods are
-read, labelled and deleted at a steady rate. The exit code is 1 if a result is worse than its baseline.
+read, labelled and deleted at a steady rate, first alone and then while a client lists all pods as protobuf.
+Last, the controller manager is killed. The exit code is 1 if a result is worse than its baseline.
 """
 
 import argparse
+import multiprocessing
+import os
 import random
+import signal
 import statistics
 import sys
 import tempfile
 import time
 from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -20,6 +26,7 @@ import baseline
 import isolation
 import lab
 import manifests
+import protobuf
 import systems
 from client import Client, is_rolled_out, path
 from meter import Meter
@@ -68,6 +75,49 @@ def churn(client: Client, pods: list[str]) -> dict[str, list[float]]:
     return latencies
 
 
+@contextmanager
+def listing_pods(client: Client, pod_count: int) -> Iterator[None]:
+    """Lists all pods as protobuf again and again, in a process that does not share this interpreter."""
+    stop = multiprocessing.Event()
+
+    def list_until_stopped() -> None:
+        body, seconds = b"", []
+        while not stop.is_set():
+            with closing(client.api.connect()) as connection:
+                start = time.monotonic()
+                connection.request("GET", path("pods", namespace=""), None, client.api.headers | protobuf.HEADERS)
+                body = connection.getresponse().read()
+                seconds.append(time.monotonic() - start)
+        # Some pods are being replaced.
+        assert abs(len(protobuf.item_names(body)) - pod_count) < CHURN_SECONDS * DELETIONS_PER_SECOND
+        print(f"{len(seconds)} lists of {len(body) >> 20} MiB, median {statistics.median(seconds):.1f} s", flush=True)
+
+    lister = multiprocessing.Process(target=list_until_stopped, daemon=True)
+    lister.start()
+    yield
+    stop.set()
+    lister.join()
+    assert lister.exitcode == 0, "listing the pods failed"
+
+
+def report_latencies(title: str, latencies: dict[str, list[float]]) -> float:
+    """Prints the latencies, and returns the highest p99."""
+    p99 = {method: statistics.quantiles(times, n=100)[98] for method, times in latencies.items()}
+    for method, milliseconds in p99.items():
+        print(f"{method} {title}: median {statistics.median(latencies[method]):.1f} ms, p99 {milliseconds:.1f} ms", flush=True)
+    return max(p99.values())
+
+
+def fail_over(client: Client, meter: Meter) -> float:
+    """Kills the active controller manager, and returns the seconds until a new Deployment is ready."""
+    leader = max((name for name in meter.pids if name.startswith("controller-manager")), key=meter.usage.memory.__getitem__)
+    os.kill(meter.pids[leader], signal.SIGKILL)
+    start = time.monotonic()
+    client.create("deployments", [deployment("after-failover")])
+    client.wait_for_rollouts(1)
+    return time.monotonic() - start
+
+
 def measure(namespace_count: int, updates_baseline: bool) -> int:
     namespaces = [f"team-{number}" for number in range(namespace_count)]
     pod_count = namespace_count * APPS_PER_NAMESPACE * REPLICAS
@@ -85,18 +135,23 @@ def measure(namespace_count: int, updates_baseline: bool) -> int:
             print(f"  {process:24} {seconds:7.0f} s CPU {meter.usage.memory[process]:6.0f} MiB")
         pods = [path("pods", pod["metadata"]["name"], namespace) for namespace in namespaces[:3]
                 for pod in client.items("pods", namespace)]
+        count = CHURN_SECONDS * DELETIONS_PER_SECOND
+        chosen = random.Random(1).sample(pods, 2 * count)
         with meter.measuring():
-            latencies = churn(client, random.Random(1).sample(pods, CHURN_SECONDS * DELETIONS_PER_SECOND))
+            p99 = report_latencies("alone", churn(client, chosen[:count]))
+            with listing_pods(client, pod_count):
+                p99_during_lists = report_latencies("during lists", churn(client, chosen[count:]))
         for namespace in namespaces:
             client.wait("deployments", APPS_PER_NAMESPACE, lambda found: is_rolled_out(found, 1), namespace)
         memory = sum(meter.usage.memory.values())
-    p99 = {method: statistics.quantiles(times, n=100)[98] for method, times in latencies.items()}
-    print(f"Peak PSS: {memory:.0f} MiB")
-    for method, milliseconds in p99.items():
-        print(f"{method}: median {statistics.median(latencies[method]):.1f} ms, p99 {milliseconds:.1f} ms")
+        print(f"Peak PSS: {memory:.0f} MiB", flush=True)
+        failover = fail_over(client, meter)
+        print(f"Controller manager failover: {failover:.0f} s")
     return baseline.check({
         f"MiB with {pod_count} pods": baseline.Figure(memory, MEMORY_TOLERANCE),
-        f"p99 in ms with {pod_count} pods": baseline.Figure(max(p99.values()), LATENCY_TOLERANCE)}, updates_baseline)
+        f"p99 in ms with {pod_count} pods": baseline.Figure(p99, LATENCY_TOLERANCE),
+        f"p99 in ms during lists of {pod_count} pods": baseline.Figure(p99_during_lists, LATENCY_TOLERANCE),
+        f"failover seconds with {pod_count} pods": baseline.Figure(failover, LATENCY_TOLERANCE)}, updates_baseline)
 
 
 def main() -> int:
