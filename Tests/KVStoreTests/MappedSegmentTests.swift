@@ -97,6 +97,74 @@ private final class MappedCopy: MappedFile {
     store.space.releaseMappedPages()
     #expect(file.releases == 2)
   }
+
+  /// Returns a store with seeded writes, and the files that its sealed segments are mapped to.
+  private func seededStore(isMapped: Bool) throws -> (store: Store, files: [MappedCopy]) {
+    let store = Store(segmentBytes: 1024)
+    var random = PRNG(seed: 7)
+    for number in 0..<200 {
+      try store.put(Bytes("key \(random.next() % 20)"), Bytes("value \(number)"))
+    }
+    var files: [MappedCopy] = []
+    for id in unmapped(store) where isMapped {
+      let file = MappedCopy(try segment(id, of: store))
+      let isTaken = store.space.mapSegment(id, to: file)
+      #expect(isTaken)
+      files.append(file)
+    }
+    return (store, files)
+  }
+
+  enum Scan: CaseIterable {
+    case hash, backup, compaction, sendToPeer
+  }
+
+  private func run(_ scan: Scan, on store: Store) throws -> AnyHashable {
+    switch scan {
+    case .hash: return try store.space.hash(at: 0).hash
+    case .backup:
+      var (backup, file) = (try store.space.startBackup(identity: nil), ByteBuffer())
+      while !backup.isFinished { file.write(backup.nextChunk(bytesMax: 700)) }
+      return file.take()
+    case .compaction:
+      _ = try store.compact(store.space.revision)
+      while store.space.isCompacting { store.space.continueCompaction(bytesMax: 700) }
+      return try store.range(Self.every)
+    case .sendToPeer: return try store.space.segments.map { try segment($0, of: store) }
+    }
+  }
+
+  @Test(arguments: Scan.allCases)
+  func `a scan releases every segment and has the same result as in memory`(scan: Scan) throws {
+    let (store, files) = try seededStore(isMapped: true)
+    let expected = try run(scan, on: seededStore(isMapped: false).store)
+    #expect(try run(scan, on: store) == expected)
+    // A compaction skips the newest segments if none of their records is superseded.
+    let scanned = scan == .compaction ? Array(files.prefix(5)) : files
+    // A backup reads each segment for its authors and for its records, in each of two passes.
+    let scans = scan == .backup ? 4 : 1
+    #expect(files.count > 5)
+    // The first release happened when the file was mapped.
+    for file in scanned { #expect(file.releases == 1 + scans) }
+  }
+
+  @Test func `a restore releases each segment before it reads the next`() throws {
+    let (store, _) = try seededStore(isMapped: false)
+    let checkpoint = store.space.makeCheckpoint()
+    var restorer = try KeySpaceRestorer(
+      manifest: checkpoint.manifest, configuration: KeySpaceConfiguration(segmentBytes: 1024))
+    var files: [MappedCopy] = []
+    for id in checkpoint.segments {
+      let file = MappedCopy(try segment(id, of: store))
+      try restorer.addSegment(mapped: file)
+      #expect(file.releases == 1)
+      files.append(file)
+    }
+    let restored = try restorer.buildKeySpace()
+    for file in files { #expect(file.releases == 2) }
+    let (hash, expected) = (try restored.hash(at: 0).hash, try store.space.hash(at: 0).hash)
+    #expect(hash == expected)
+  }
 }
 
 @Suite struct `A bit flip in a mapped segment` {

@@ -131,6 +131,7 @@ public struct IncrementalBackup {
   private mutating func nextRecordEntry() -> BoltEntry? {
     let (segment, slot) = (cursor.segment, cursor.index)
     guard slot < segments[segment].count else {
+      segments[segment].releaseMappedPages()
       cursor = Cursor(part: cursor.part, segment: segment + 1)
       return nil
     }
@@ -154,6 +155,7 @@ public struct IncrementalBackup {
       value.write(varint: UInt64(bitPattern: record.wallMilliseconds))
       value.write(prefixed: record.user)
     }
+    segments[position].releaseMappedPages()
     return BoltEntry(key: key.take(), value: value.take())
   }
 }

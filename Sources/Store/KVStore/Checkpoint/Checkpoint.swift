@@ -250,6 +250,7 @@ extension KeySpace {
     guard let position = log.segmentIDs.firstIndex(of: id) else { return nil }
     let memory = log.segments[position].memory
     let bytes = memory.bytes(0..<memory.count)
+    log.segments[position].releaseMappedPages()
     guard let source = log.segments[position].source, !id.matches(bytes) else { return bytes }
     source.reportDamage()
     return nil

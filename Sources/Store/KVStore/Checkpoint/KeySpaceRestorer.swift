@@ -84,6 +84,7 @@ public struct KeySpaceRestorer: ~Copyable {
     guard !segment.isEmpty, first.main == id.firstRevision else { throw .wrongSegment(id) }
     space.log.addRestoredSegment(segment, id)
     try indexRecords(segment)
+    segment.releaseMappedPages()
     added += 1
   }
 
@@ -101,6 +102,8 @@ public struct KeySpaceRestorer: ~Copyable {
     if hasLeasedRecords, let record = space.attachKeysToLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }
+    // Indexing a record also reads the record that it supersedes, in any earlier segment.
+    space.log.releaseMappedPages()
     // A compaction may have been interrupted, so run it again to remove any remaining records.
     if manifest.compacted > 0 { space.startCompaction() }
     space.hub.position = manifest.revision
@@ -186,6 +189,7 @@ extension KeySpace {
         guard lessor.contains(lease) else { return record }
         lessor.attach(record.key, to: lease)
       }
+      segment.releaseMappedPages()
     }
     return nil
   }

@@ -37,7 +37,7 @@ public struct IncrementalHash {
     var budget = bytesMax
     while budget > 0, !isFinished {
       hash(segments[segment])
-      segments[segment].memory.file?.releasePages()
+      segments[segment].releaseMappedPages()
       budget -= segments[segment].bytes
       segment += 1
     }

@@ -146,6 +146,7 @@ extension KeySpace {
     _ scan: CompactionProgress.SegmentScan, _ progress: inout CompactionProgress, leavesHoles: Bool
   ) {
     let segment = log.segments[scan.position]
+    defer { segment.releaseMappedPages() }
     guard damagedSegment == nil else { return }
     let mustRewrite = progress.removesHoles && !segment.holes.isEmpty
     guard scan.retained.count < segment.count || mustRewrite else { return }
@@ -185,5 +186,7 @@ extension KeySpace {
       if tree.find(key) == record.ordinal | KeyTree.uncounted { _ = tree.remove(key) }
     }
     progress.cleanup = cleanup.done < cleanup.records.count ? cleanup : nil
+    // Reading the keys loaded pages of their segment again.
+    if progress.cleanup == nil { cleanup.records.first?.memory.file?.releasePages() }
   }
 }

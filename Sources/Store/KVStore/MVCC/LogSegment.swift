@@ -188,6 +188,10 @@ struct LogSegment {
     (memory, self.source) = (file, source)
   }
 
+  /// Releases the resident pages of the segment's mapped file. A segment in heap memory is not
+  /// affected. Call it after scanning a segment, or a scan of the log leaves all of it resident.
+  func releaseMappedPages() { memory.file?.releasePages() }
+
   private mutating func updateChecksum() {
     memory.updateChecksum(&checksum, with: checksummed..<memory.count)
     checksummed = memory.count

@@ -167,7 +167,7 @@ struct RevisionLog: ~Copyable {
   }
 
   func releaseMappedPages() {
-    for segment in segments { segment.memory.file?.releasePages() }
+    for segment in segments { segment.releaseMappedPages() }
   }
 
   // MARK: Replacing
