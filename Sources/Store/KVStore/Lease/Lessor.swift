@@ -46,9 +46,11 @@ struct Lessor {
 
   /// The leases sorted by ID, for a checkpoint.
   var records: [KeySpaceManifest.LeaseRecord] {
-    leases.values.sorted { $0.id < $1.id }.map {
+    // Sort the records, because comparing two leases copies their keys' references.
+    let records = leases.values.map {
       KeySpaceManifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: $0.expiry)
     }
+    return records.sorted { $0.id < $1.id }
   }
 
   mutating func grant(_ id: Int64, seconds: Int64, expiry: UInt64) {
