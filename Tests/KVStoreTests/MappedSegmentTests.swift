@@ -95,7 +95,12 @@ private final class MappedCopy: MappedFile {
     #expect(isTaken)
     #expect(file.releases == 1)
     store.space.releaseMappedPages()
-    #expect(file.releases == 2)
+    #expect(file.releases == 1)
+    _ = try store.range("key 0")
+    for _ in 0..<2 {
+      store.space.releaseMappedPages()
+      #expect(file.releases == 2)
+    }
   }
 
   /// Returns a store with seeded writes, and the files that its sealed segments are mapped to.
@@ -161,7 +166,8 @@ private final class MappedCopy: MappedFile {
       files.append(file)
     }
     let restored = try restorer.buildKeySpace()
-    for file in files { #expect(file.releases == 2) }
+    // Later segments supersede records of the first, so it was read again.
+    #expect(files.first?.releases == 2)
     let (hash, expected) = (try restored.hash(at: 0).hash, try store.space.hash(at: 0).hash)
     #expect(hash == expected)
   }

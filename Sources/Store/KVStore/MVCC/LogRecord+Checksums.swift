@@ -5,11 +5,14 @@ final class SegmentDamageReport {
   fileprivate(set) var segment: SegmentID?
 }
 
-/// The origin of a memory-mapped segment, used to report checksum mismatches. The file's content
-/// can change at any time.
+/// The origin of a memory-mapped segment, used to report checksum mismatches and to track reads.
+/// The file's content can change at any time.
 final class MappedSegmentSource {
   private let id: SegmentID
   private let damage: SegmentDamageReport
+  /// Whether a record was read since the segment's pages were last released. Verification sets it,
+  /// because every read is verified.
+  var hasResidentPages = false
 
   init(_ id: SegmentID, reportingTo damage: SegmentDamageReport) {
     (self.id, self.damage) = (id, damage)
@@ -44,14 +47,18 @@ extension LogRecord {
   /// This record if its metadata checksum matches. Otherwise, damage is reported and the result is
   /// a well-formed placeholder.
   var verified: LogRecord {
-    guard let source, metadataChecksum != checksums.metadata else { return self }
+    guard let source else { return self }
+    source.hasResidentPages = true
+    guard metadataChecksum != checksums.metadata else { return self }
     source.reportDamage()
     return Self.placeholderForDamagedRecord()
   }
 
   /// Verifies the value. Call it after reading the value, so that a concurrent change is detected.
   func verifyBody() {
-    if let source, bodyChecksum != checksums.body { source.reportDamage() }
+    guard let source else { return }
+    source.hasResidentPages = true
+    if bodyChecksum != checksums.body { source.reportDamage() }
   }
 
   private var metadataChecksum: UInt32? {

@@ -131,6 +131,7 @@ struct LogRecord {
     buffer.write(field << 3 | 2)
     buffer.write(varint: UInt64(body.count))
     guard let source else { return memory.copy(body, into: &buffer) }
+    source.hasResidentPages = true
     guard body.upperBound <= memory.count else { return source.reportDamage() }
     let start = buffer.count
     memory.copy(body, into: &buffer)

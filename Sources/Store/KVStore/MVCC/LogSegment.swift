@@ -190,7 +190,10 @@ struct LogSegment {
 
   /// Releases the resident pages of the segment's mapped file. A segment in heap memory is not
   /// affected. Call it after scanning a segment, or a scan of the log leaves all of it resident.
-  func releaseMappedPages() { memory.file?.releasePages() }
+  func releaseMappedPages() {
+    memory.file?.releasePages()
+    source?.hasResidentPages = false
+  }
 
   private mutating func updateChecksum() {
     memory.updateChecksum(&checksum, with: checksummed..<memory.count)

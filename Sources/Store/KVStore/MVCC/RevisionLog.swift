@@ -166,8 +166,12 @@ struct RevisionLog: ~Copyable {
     return true
   }
 
+  /// Releases the pages of the mapped segments that were read since their last release. Each takes
+  /// a system call, and a large store has thousands of segments.
   func releaseMappedPages() {
-    for segment in segments { segment.releaseMappedPages() }
+    for position in segments.indices where segments[position].source?.hasResidentPages == true {
+      segments[position].releaseMappedPages()
+    }
   }
 
   // MARK: Replacing
