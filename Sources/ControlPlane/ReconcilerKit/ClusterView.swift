@@ -9,6 +9,7 @@ public import Schemas
 /// Results are sorted by store key, so that decisions do not depend on hash order.
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
+  /// The objects of each collection, except those that `partitions(of:)` returns.
   private var byCollection: [KeyCollection: SortedObjects] = [:]
   @Indirect private var indexes: ClusterViewIndexes = ClusterViewIndexes()
   private var isFullyIndexed = true
@@ -58,7 +59,19 @@ public struct ClusterView: Sendable {
   }
 
   public func count(of kind: Kind, in namespace: String? = nil) -> Int {
-    slice(of: kind, in: namespace).count
+    if namespace == nil, !kind.isCustom { return count(in: kind.collection) }
+    return slice(of: kind, in: namespace).count
+  }
+
+  public func count(in collection: KeyCollection) -> Int {
+    if let parts = partitions(of: collection) {
+      return parts.values.reduce(0) { $0 + $1.items.count }
+    }
+    switch collection {
+    case .objects(let kind) where kind.isCustom: return slice(of: kind, in: nil).count
+    case .registry, .customObjects: return objects(in: collection).count
+    default: return byCollection[collection]?.items.count ?? 0
+    }
   }
 
   public func objects(
@@ -93,12 +106,24 @@ public struct ClusterView: Sendable {
   }
 
   private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
+    if let parts = partitions(of: kind.collection) {
+      return namespace.map { parts[$0]?.items[...] ?? [] } ?? SortedObjects.joined(parts.values)
+    }
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
       return kind.isCustom
         ? all.objects(withPrefix: KeyCollection.objects(kind).prefix) : all.items[...]
     }
     return all.objects(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
+  }
+
+  /// Returns the objects of a collection by node or by namespace, or nil if it is held as one list.
+  ///
+  /// These collections are the largest, and an insertion into one list would move megabytes.
+  /// Reconcilers rarely read them whole, but an API server does so for each page of a list.
+  private func partitions(of collection: KeyCollection) -> [String: SortedObjects]? {
+    if collection == .nodes { return indexes.entriesByNode }
+    return isFullyIndexed && collection == .objects(.event) ? indexes.eventsByNamespace : nil
   }
 
   private func hasLabelIndex(_ kind: Kind) -> Bool {
@@ -122,13 +147,18 @@ public struct ClusterView: Sendable {
     switch collection {
     case .objects(let kind): return objects(kind)
     case .registry, .customObjects:
-      let parts = byCollection.keys.filter { part in
+      let parts = Set(byCollection.keys).union([.objects(.event)]).filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return countingAsScanned(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
+      return countingAsScanned(parts.sorted().flatMap(allObjects)[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return countingAsScanned(byCollection[collection]?.items[...])
+      return countingAsScanned(allObjects(in: collection))
     }
+  }
+
+  private func allObjects(in collection: KeyCollection) -> ArraySlice<StoredObject> {
+    if let parts = partitions(of: collection) { return SortedObjects.joined(parts.values) }
+    return byCollection[collection]?.items[...] ?? []
   }
 
   /// Returns the objects whose owner of this custom kind does not exist, and that the garbage
@@ -154,8 +184,7 @@ public struct ClusterView: Sendable {
   public func objectsWithoutController(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
-    let prefix = Bytes("/registry/\(kind.directory)/\(namespace)/")
-    let all = indexes.uncontrolledByKind[kind]?.objects(withPrefix: prefix) ?? []
+    let all = indexes.uncontrolled[KindInNamespace(kind, namespace)]?.items[...] ?? []
     // Most namespaces have few uncontrolled objects, while a selector may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
       return countingAsScanned(all).filter { selector.matches($0.meta.labels) }
@@ -224,7 +253,9 @@ public struct ClusterView: Sendable {
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(
       .event, namespace: namespace, name: ObjectNameGenerator.eventPrefix(of: name))
-    return byCollection[.objects(.event)]?.objects(withPrefix: StoreKey.object(first).bytes) ?? []
+    let events =
+      isFullyIndexed ? indexes.eventsByNamespace[namespace] : byCollection[.objects(.event)]
+    return events?.objects(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
   /// Returns the values under `/network/` that describe a Service's EndpointSlices.
@@ -254,7 +285,11 @@ public struct ClusterView: Sendable {
     let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)
     if let time { recordLeaseRenewal(object, replacing: old, at: time) }
-    byCollection[object.key.collection, default: SortedObjects()].put(object)
+    if isFullyIndexed, case .object(let key) = object.key, key.kind == .event {
+      indexes.eventsByNamespace[key.namespace, default: SortedObjects()].put(object)
+    } else if object.key.collection != .nodes {
+      byCollection[object.key.collection, default: SortedObjects()].put(object)
+    }
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
@@ -331,10 +366,11 @@ public struct ClusterView: Sendable {
       indexes.byOwner[owner.uid, default: SortedObjects()].put(object)
     }
     if key.kind.isNamespaced {
+      let scope = KindInNamespace(key.kind, key.namespace)
       if !relations.isControlled {
-        indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object)
+        indexes.uncontrolled[scope, default: SortedObjects()].put(object)
       } else if oldRelations?.isControlled == false {
-        indexes.uncontrolledByKind[key.kind]?.remove(bytes)
+        Self.remove(bytes, from: &indexes.uncontrolled, scope)
       }
     }
     guard key.kind == .pod else { return }
@@ -376,6 +412,7 @@ public struct ClusterView: Sendable {
     byCollection[key.collection]?.remove(bytes)
     switch key {
     case .object(let key):
+      if key.kind == .event { Self.remove(bytes, from: &indexes.eventsByNamespace, key.namespace) }
       indexLabels(from: old, to: nil, key)
       admission.update(key, nil)
       if key.kind == .customResourceDefinition { types.updateDefinition(key.name, nil) }
@@ -384,7 +421,7 @@ public struct ClusterView: Sendable {
         leaseRenewalTimes[key.name] = nil
       }
       if key.kind.isNamespaced, !relations.isControlled {
-        indexes.uncontrolledByKind[key.kind]?.remove(bytes)
+        Self.remove(bytes, from: &indexes.uncontrolled, KindInNamespace(key.kind, key.namespace))
       }
       if indexes.byUID[relations.uid] === old { indexes.byUID[relations.uid] = nil }
       for owner in relations.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
@@ -410,6 +447,13 @@ public struct ClusterView: Sendable {
   }
 }
 
+private struct KindInNamespace: Hashable, Sendable {
+  let kind: Kind
+  let namespace: String
+
+  init(_ kind: Kind, _ namespace: String) { (self.kind, self.namespace) = (kind, namespace) }
+}
+
 /// The secondary indexes of a `ClusterView`.
 private struct ClusterViewIndexes: Sendable {
   var byUID: [String: StoredObject] = [:]
@@ -417,7 +461,8 @@ private struct ClusterViewIndexes: Sendable {
   var podsByJob: [String: SortedObjects] = [:]
   var podsByNode: [String: SortedObjects] = [:]
   var entriesByNode: [String: SortedObjects] = [:]
-  var uncontrolledByKind: [Kind: SortedObjects] = [:]
+  var eventsByNamespace: [String: SortedObjects] = [:]
+  var uncontrolled: [KindInNamespace: SortedObjects] = [:]
   var byGroup: [IndexedObjectGroup: SortedObjects] = [:]
   var byLabel = ObjectsByLabel()
   var bySelector = ObjectsBySelector()

@@ -348,7 +348,7 @@ public struct ControlComponent: Core, Sendable {
         InformerStatus(
           collection: collection, isWatched: shouldWatch(collection), hasSynced: informer.isListed,
           revision: informer.revision, lastMessageTime: informer.lastResponseAt,
-          lists: informer.listCount, objects: view.objects(in: collection).count)
+          lists: informer.listCount, objects: view.count(in: collection))
       }, lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
       quarantinedKeys: quarantine.skippedKeyCount(in: view))
   }

@@ -24,6 +24,12 @@ struct SortedObjects: Sendable {
     items[lowerBound(of: prefix)..<lowerBound(of: Bytes(prefix.array + [0xFF]))]
   }
 
+  /// Returns the objects of several lists in key order. The lists' key ranges must not overlap.
+  static func joined(_ lists: some Sequence<SortedObjects>) -> ArraySlice<StoredObject> {
+    lists.filter { !$0.items.isEmpty }.sorted { $0.items[0].keyBytes < $1.items[0].keyBytes }
+      .flatMap(\.items)[...]
+  }
+
   /// Returns the index of the first key that is not less than this one.
   private func lowerBound(of key: Bytes) -> Int {
     if let last = items.last, last.keyBytes < key { return items.count }
