@@ -47,8 +47,13 @@ extension ClusterView {
   public func revision(of key: WorkKey) -> Int64 {
     guard case .key(let key) = key else { return 0 }
     let own = self[key]?.modRevision ?? 0
-    if case .object = key { return own }
-    return max(own, sourceObjectKey(of: key).flatMap { self[$0] }?.modRevision ?? 0)
+    switch key {
+    case .object: return own
+    // This avoids a second lookup of the pod, by its key.
+    case .desiredPod(_, let uid), .actualPod(_, let uid):
+      return max(own, object(uid: uid)?.modRevision ?? 0)
+    default: return max(own, sourceObjectKey(of: key).flatMap { self[$0] }?.modRevision ?? 0)
+    }
   }
 
   /// Records the key that is being processed, so that a crash is attributed to it. A reconciler
