@@ -37,6 +37,9 @@ extension ControlComponent {
     /// The number of writes that count as one additional plan toward `plansPerStepMax`. Rejected
     /// writes take time, but do not count toward `commitsMax`.
     static let writesPerPlan = 8
+    /// Limits the objects whose keys one call of `step` queues after an election or a relist. All
+    /// objects of a large cluster would take longer than the lease TTL.
+    static let queuedObjectsPerStepMax = 2048
 
     /// Returns the delay before a key's next plan, after a plan that visited this many objects.
     ///

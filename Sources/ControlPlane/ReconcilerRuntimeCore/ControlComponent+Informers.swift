@@ -233,12 +233,30 @@ extension ControlComponent {
         runners[index].queue.add(key)
       }
     }
-    for collection in reconciler.collections.sorted() {
-      for object in view.objects(in: collection) where !isQuarantined(.key(object.key), in: index) {
-        recordCrashAttribution(.key(object.key), in: index)
-        for key in reconciler.affectedKeys(old: nil, new: object, in: view) {
-          runners[index].queue.add(key)
-        }
+    runners[index].objectsToQueue = []
+    runners[index].collectionsToQueue = reconciler.collections.sorted()[...]
+    continueQueueingAllKeys(index)
+  }
+
+  /// Queues the keys of as many objects as the current call of `step` allows. The reconciler is
+  /// active, so it is notified of the objects that are created or deleted in the meantime.
+  mutating func continueQueueingAllKeys(_ index: Int) {
+    while remainingObjectsToQueue > 0, runners[index].isQueueingAllKeys {
+      guard let listed = runners[index].objectsToQueue.popFirst() else {
+        let collection = runners[index].collectionsToQueue.removeFirst()
+        let objects = view.objects(in: collection)
+        if !objects.isEmpty { runners[index].objectsToQueue = objects }
+        continue
+      }
+      // An empty slice would retain all objects of the collection.
+      if runners[index].objectsToQueue.isEmpty { runners[index].objectsToQueue = [] }
+      remainingObjectsToQueue -= 1
+      guard let object = view[listed.key], !isQuarantined(.key(object.key), in: index) else {
+        continue
+      }
+      recordCrashAttribution(.key(object.key), in: index)
+      for key in runners[index].reconciler.affectedKeys(old: nil, new: object, in: view) {
+        runners[index].queue.add(key)
       }
     }
   }

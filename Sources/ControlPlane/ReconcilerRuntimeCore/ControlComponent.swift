@@ -112,6 +112,8 @@ public struct ControlComponent: Core, Sendable {
   var lastStandbyConflict: Instant?
   /// The subtrees that the cache's objects share.
   var subtrees = SubtreeInterner.forAPIObjects
+  /// The number of objects whose keys the current call of `step` may still queue.
+  var remainingObjectsToQueue = 0
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
   /// groups come last, and change with the CRDs.
   var collections: [KeyCollection]
@@ -182,6 +184,7 @@ public struct ControlComponent: Core, Sendable {
     _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     now = moment
+    remainingObjectsToQueue = Limits.queuedObjectsPerStepMax
     for event in events {
       handle(event)
       configuration.crashContext?.clear()
@@ -189,6 +192,7 @@ public struct ControlComponent: Core, Sendable {
     if lifecycle == .running {
       if !mayBufferEvents { applyBufferedEvents() }
       runTimers()
+      for index in runners.indices { continueQueueingAllKeys(index) }
       reconcileQueuedKeys()
       configuration.crashContext?.clear()
       sendWarnings()
@@ -324,8 +328,10 @@ public struct ControlComponent: Core, Sendable {
     for index in runners.indices {
       if let at = runners[index].election?.nextDeadline { due.append(at) }
       if let at = runners[index].queue.nextDue { due.append(at) }
-      // Wake up immediately if keys are left in the queue.
-      if runners[index].canStartReconcile(commitsMax: configuration.commitsMax) {
+      // Wake up immediately if keys are left in the queue, or are still to be queued.
+      if runners[index].canStartReconcile(commitsMax: configuration.commitsMax)
+        || runners[index].isQueueingAllKeys
+      {
         due.append(now.instant)
       }
     }

@@ -30,6 +30,10 @@ struct ReconcilerRunner: Sendable {
   var viewIndex: (any ClusterViewIndex)?
   /// Quarantined objects that have not been passed to the reconciler or its index.
   var withheldKeys: Set<StoreKey> = []
+  /// The objects whose keys are still to be queued after an election or a relist: the rest of one
+  /// collection, and the collections that follow it.
+  var objectsToQueue: ArraySlice<StoredObject> = []
+  var collectionsToQueue: ArraySlice<KeyCollection> = []
   var inFlight = 0
   var counters = ReconcilerStatus.Counters()
 
@@ -57,9 +61,12 @@ struct ReconcilerRunner: Sendable {
     isActive && queue.depth > 0 && inFlight < commitsMax
   }
 
-  /// Whether no key is ready or due, and no write is in flight.
+  var isQueueingAllKeys: Bool { !objectsToQueue.isEmpty || !collectionsToQueue.isEmpty }
+
+  /// Whether no key is ready, due or still to be queued, and no write is in flight.
   func isIdle(at now: Instant) -> Bool {
-    queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
+    queue.depth == 0 && inFlight == 0 && !isQueueingAllKeys
+      && queue.nextDue.map { $0 > now } ?? true
   }
 
   // The next two methods are called for every reconciler in each event loop iteration. They mutate
@@ -85,6 +92,7 @@ struct ReconcilerRunner: Sendable {
     isActive = false
     term += 1
     queue.removeAll()
+    (objectsToQueue, collectionsToQueue) = ([], [])
     runs = [:]
     keyStates = [:]
     viewIndex = nil
