@@ -33,13 +33,19 @@ extension ControlComponent {
     }
     guard key.reportingNode != nil else {
       do throws(UndecodableObjectError) {
-        return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
+        guard PodStorageSharing.applies(to: key) else {
+          return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
+        }
+        var json = try StoredObject.decodeJSON(of: value, at: key, &subtrees)
+        podStorageSharing.apply(to: &json, at: key, in: view)
+        return StoredObject(value, at: key, json: json)
       } catch {
         return substituteForInvalidValue(for: value, at: key, because: error.explanation)
       }
     }
     do throws(NodeReportDecoder.Failure) {
-      let report = try NodeReportDecoder.decode(value.value, at: key, sharing: &subtrees)
+      var report = try NodeReportDecoder.decode(value.value, at: key, sharing: &subtrees)
+      podStorageSharing.apply(to: &report, at: key, in: view)
       return StoredObject(value, at: key, json: report)
     } catch {
       return substituteForInvalidValue(for: value, at: key, because: error.reason)

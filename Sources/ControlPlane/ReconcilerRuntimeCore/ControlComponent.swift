@@ -112,6 +112,7 @@ public struct ControlComponent: Core, Sendable {
   var lastStandbyConflict: Instant?
   /// The subtrees that the cache's objects share.
   var subtrees = SubtreeInterner.forAPIObjects
+  var podStorageSharing = PodStorageSharing()
   /// The number of objects whose keys the current call of `step` may still queue.
   var remainingObjectsToQueue = 0
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom

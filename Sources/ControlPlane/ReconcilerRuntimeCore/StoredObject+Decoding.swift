@@ -67,7 +67,7 @@ extension StoredObject {
       && kinds.contains(object.kind)
   }
 
-  private static func decodeJSON(
+  static func decodeJSON(
     of kv: KeyValue, at key: StoreKey, _ subtrees: inout SubtreeInterner
   ) throws(UndecodableObjectError) -> JSONObject {
     switch key {

@@ -164,6 +164,58 @@ extension JSONObject {
   }
 }
 
+extension JSONObject {
+  /// Replaces each part that is identical to the part of `model` at the same path with that part,
+  /// so that it is stored once. The value and the order of its members do not change, and no part
+  /// that is held as text is parsed. Returns whether the whole object is identical.
+  @discardableResult
+  public mutating func shareStorage(with model: JSONObject) -> Bool {
+    guard encoded == nil, model.encoded == nil else { return encoded?.text == model.encoded?.text }
+    let others = model.storedMembers
+    var isIdentical = storedMembers.count == others.count
+    for position in 0..<storedMembers.count {
+      var match: Int? = position
+      if position >= others.count
+        || !others[position].name.hasSameBytes(of: storedMembers[position].name)
+      {
+        isIdentical = false
+        match = model.indexOfMember(of: storedMembers[position].name)
+      }
+      if let match, !storedMembers[position].value.shareStorage(with: others[match].value) {
+        isIdentical = false
+      }
+    }
+    if isIdentical { self = model }
+    return isIdentical
+  }
+}
+
+extension JSONValue {
+  fileprivate mutating func shareStorage(with model: JSONValue) -> Bool {
+    // Assigning null drops the second reference, so that the contents are changed in place.
+    switch self {
+    case .object(var object):
+      guard case .object(let other) = model else { return false }
+      self = .null
+      defer { self = .object(object) }
+      return object.shareStorage(with: other)
+    case .array(var elements):
+      guard case .array(let others) = model else { return false }
+      self = .null
+      var isIdentical = elements.count == others.count
+      for index in 0..<min(elements.count, others.count) {
+        if !elements[index].shareStorage(with: others[index]) { isIdentical = false }
+      }
+      self = isIdentical ? model : .array(elements)
+      return isIdentical
+    case .null, .bool, .number, .string:
+      guard self == model else { return false }
+      self = model
+      return true
+    }
+  }
+}
+
 extension JSONObject: Hashable {
   public static func == (left: JSONObject, right: JSONObject) -> Bool {
     if case .encoded(let one) = left.detail, case .encoded(let other) = right.detail,
