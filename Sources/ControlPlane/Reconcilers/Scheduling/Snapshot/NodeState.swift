@@ -4,62 +4,84 @@ import Objects
 
 /// One node and the resources that its pods use.
 struct NodeState {
-  /// The latest Node object. A bind compares it, so it is updated with every write.
-  var object: StoredObject
-  private let fixed: StaticProperties
-  private(set) var assignedPods: [AssignedPod] = []
-  private(set) var requested = ResourceAmounts()
-  /// Like `requested`, but with a small default for containers without requests. Used for scores.
-  private(set) var scoredCPUMilli: Int64 = 0
-  private(set) var scoredMemoryBytes: Int64 = 0
-  private(set) var ports: [HostPort] = []
+  /// Stored indirectly, so that passing a node to a filter or a score retains only one reference.
+  @Indirect private var contents: Contents
   /// The snapshot version of the last change to this node.
   var version = 0
 
   static let zoneLabel = "topology.kubernetes.io/zone"
   private static let hostLabel = "kubernetes.io/hostname"
 
-  /// The node properties that do not depend on its pods. This is a class, because the scheduler
-  /// copies every `NodeState` that it examines.
-  private final class StaticProperties: Sendable {
-    let name: String
-    let meta: ObjectMeta
+  private struct Contents {
+    var podCount: Int64 = 0
+    var requested = ResourceAmounts()
+    var scoredCPUMilli: Int64 = 0
+    var scoredMemoryBytes: Int64 = 0
     let info: NodeSummary
     let zone: String?
-    let host: String?
     let images: [String: Int64]
+    let host: String?
+    let name: String
+    let meta: ObjectMeta
+    var object: StoredObject
+    var assignedPods: [AssignedPod] = []
+    var ports: [HostPort] = []
 
-    init(_ object: StoredObject, _ name: String, _ info: NodeSummary) {
-      (self.name, self.info, meta) = (name, info, object.meta)
-      (zone, host) = (meta.labels[zoneLabel], meta.labels[hostLabel])
-      var images: [String: Int64] = [:]
-      for image in CoreV1.Node(object).status.images {
-        for name in image.names { images[name] = max(0, image.sizeBytes) }
-      }
-      self.images = images
+    mutating func addRequests(_ requirements: PodRequirements) {
+      podCount += 1
+      requested.add(requirements.requests)
+      scoredCPUMilli = saturatingSum(scoredCPUMilli, requirements.scoredCPUMilli)
+      scoredMemoryBytes = saturatingSum(scoredMemoryBytes, requirements.scoredMemoryBytes)
+      if !requirements.hostPorts.isEmpty { ports += requirements.hostPorts }
+    }
+
+    /// Computes the sums from `assignedPods`. They saturate, so they cannot be decremented.
+    mutating func recomputeRequests() {
+      (podCount, scoredCPUMilli, scoredMemoryBytes) = (0, 0, 0)
+      (requested, ports) = (ResourceAmounts(), [])
+      for index in assignedPods.indices { addRequests(assignedPods[index].requirements) }
     }
   }
 
   init?(_ object: StoredObject) {
     guard let info = object.node, let key = object.objectKey else { return nil }
-    (self.object, fixed) = (object, StaticProperties(object, key.name, info))
+    var images: [String: Int64] = [:]
+    for image in CoreV1.Node(object).status.images {
+      for name in image.names { images[name] = max(0, image.sizeBytes) }
+    }
+    let meta = object.meta
+    _contents = Indirect(
+      wrappedValue: Contents(
+        info: info, zone: meta.labels[Self.zoneLabel], images: images,
+        host: meta.labels[Self.hostLabel], name: key.name, meta: meta, object: object))
+  }
+
+  /// The latest Node object. A bind compares it, so it is updated with every write.
+  var object: StoredObject {
+    get { contents.object }
+    set { contents.object = newValue }
   }
 
   /// The name from the key, which the object's metadata might contradict.
-  var name: String { fixed.name }
-  var meta: ObjectMeta { fixed.meta }
-  var info: NodeSummary { fixed.info }
-  var zone: String? { fixed.zone }
+  var name: String { contents.name }
+  var meta: ObjectMeta { contents.meta }
+  var info: NodeSummary { contents.info }
+  var zone: String? { contents.zone }
   /// The sizes of its images in bytes, under each of their names.
-  var images: [String: Int64] { fixed.images }
+  var images: [String: Int64] { contents.images }
+  var assignedPods: [AssignedPod] { contents.assignedPods }
+  var podCount: Int64 { contents.podCount }
+  var requested: ResourceAmounts { contents.requested }
+  /// Like `requested`, but with a small default for containers without requests. Used for scores.
+  var scoredCPUMilli: Int64 { contents.scoredCPUMilli }
+  var scoredMemoryBytes: Int64 { contents.scoredMemoryBytes }
+  var ports: [HostPort] { contents.ports }
 
   /// The two most common labels are cached.
   func topologyDomain(_ key: String) -> String? {
-    if key.hasSameBytes(of: Self.zoneLabel) { return fixed.zone }
-    return key.hasSameBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]
+    if key.hasSameBytes(of: Self.zoneLabel) { return zone }
+    return key.hasSameBytes(of: Self.hostLabel) ? contents.host : meta.labels[key]
   }
-
-  var podCount: Int64 { Int64(assignedPods.count) }
 
   /// Returns whether every filter gives the same result for both nodes, given the same pods.
   func isEquivalentForFilters(_ other: NodeState) -> Bool {
@@ -72,38 +94,28 @@ struct NodeState {
   }
 
   mutating func add(_ assigned: AssignedPod) {
-    assignedPods.append(assigned)
-    addRequests(assigned.requirements)
+    contents.assignedPods.append(assigned)
+    contents.addRequests(assigned.requirements)
   }
 
   mutating func remove(_ pod: StoreKey) -> AssignedPod? {
     guard let index = index(of: pod) else { return nil }
-    let assigned = assignedPods.remove(at: index)
-    // The sums saturate, so they are recomputed instead of decremented.
-    (requested, scoredCPUMilli, scoredMemoryBytes, ports) = (ResourceAmounts(), 0, 0, [])
-    for index in assignedPods.indices { addRequests(assignedPods[index].requirements) }
+    let assigned = contents.assignedPods.remove(at: index)
+    contents.recomputeRequests()
     return assigned
   }
 
   /// Replaces a pod with a newer, equivalent version.
   mutating func replacePod(_ pod: StoredObject) {
     guard let index = index(of: pod.key) else { return }
-    assignedPods[index].pod = pod
+    contents.assignedPods[index].pod = pod
   }
 
   private func index(of pod: StoreKey) -> Int? {
     guard case .object(let key) = pod else { return nil }
     // Compare the name first: it distinguishes nearly all pods, and needs no copy of the key.
-    return assignedPods.indices.last {
-      assignedPods[$0].name == key.name && assignedPods[$0].pod.key == pod
-    }
-  }
-
-  private mutating func addRequests(_ requirements: PodRequirements) {
-    requested.add(requirements.requests)
-    scoredCPUMilli = saturatingSum(scoredCPUMilli, requirements.scoredCPUMilli)
-    scoredMemoryBytes = saturatingSum(scoredMemoryBytes, requirements.scoredMemoryBytes)
-    if !requirements.hostPorts.isEmpty { ports += requirements.hostPorts }
+    let pods = assignedPods
+    return pods.indices.last { pods[$0].name == key.name && pods[$0].pod.key == pod }
   }
 }
 
