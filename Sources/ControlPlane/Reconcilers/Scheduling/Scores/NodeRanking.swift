@@ -40,16 +40,21 @@ struct NodeRanking {
     for signature: PodSchedulingSignature, _ profile: SchedulerProfile,
     in snapshot: SchedulerSnapshot, random: inout PRNG
   ) -> CandidateNodes {
+    let siblingCounts = signature.spreadGroup.flatMap { snapshot.spreadGroupCounts[$0]?.byNode }
     if let changed = version.flatMap(snapshot.changedNodeIndexes) {
       for nodeIndex in changed { feasible.remove(nodeIndex) }
       for nodeIndex in changed
       where nodeIndex < snapshot.nodes.count && !feasible.contains(nodeIndex) {
-        rankNode(nodeIndex, for: signature, profile, in: snapshot, tieBreaker: random.next())
+        rankNode(
+          nodeIndex, for: signature, profile, in: snapshot,
+          siblingCount: siblingCounts?[nodeIndex] ?? 0, tieBreaker: random.next())
       }
     } else {
       (heaps, feasible) = ([:], [])
       for nodeIndex in snapshot.nodes.indices {
-        rankNode(nodeIndex, for: signature, profile, in: snapshot, tieBreaker: random.next())
+        rankNode(
+          nodeIndex, for: signature, profile, in: snapshot,
+          siblingCount: siblingCounts?[nodeIndex] ?? 0, tieBreaker: random.next())
       }
     }
     version = snapshot.version
@@ -59,7 +64,7 @@ struct NodeRanking {
 
   private mutating func rankNode(
     _ nodeIndex: Int, for signature: PodSchedulingSignature, _ profile: SchedulerProfile,
-    in snapshot: SchedulerSnapshot, tieBreaker: UInt64
+    in snapshot: SchedulerSnapshot, siblingCount: Int64, tieBreaker: UInt64
   ) {
     let (pod, node) = (signature.requirements, snapshot.nodes[nodeIndex])
     guard ResourceFilters.fits(pod, on: node),
@@ -69,10 +74,8 @@ struct NodeRanking {
     let traits = NodeScoringTraits(
       untoleratedTaints: NodeScores.untoleratedTaintCount(pod, node),
       nodeAffinityWeight: NodeScores.nodeAffinityWeight(pod, node),
-      spreadGroupPodCount: signature.spreadGroup.flatMap {
-        snapshot.spreadGroupCounts[$0]?.byNode[nodeIndex]
-      } ?? 0,
-      zone: node.zone, images: signature.images.map { node.findImage($0)?.bytes })
+      spreadGroupPodCount: siblingCount, zone: node.zone,
+      images: signature.images.map { node.findImage($0)?.bytes })
     let score =
       profile.weight(of: .nodeResourcesFit) * profile.resources.fitScore(pod, on: node)
       + profile.weight(of: .balancedAllocation)
