@@ -60,7 +60,8 @@ extension JSONObject {
     // The setter is not specialized, because writes are rare, and a copy for each type is slow to
     // compile.
     @_semantics("optimize.sil.specialize.generic.never") @inline(never) set {
-      self[list: name, omitsEmpty: omitsEmpty] = newValue.map(\.value)
+      // A key path would be instantiated on every call, because `View` is generic here.
+      self[list: name, omitsEmpty: omitsEmpty] = newValue.map { .object($0.json) }
     }
   }
 
