@@ -11,10 +11,10 @@ extension Condition {
 
   /// Returns whether two conditions are equal, ignoring the empty fields that storing one adds.
   public func isEquivalent(to other: Condition?) -> Bool {
-    func withoutEmptyFields(_ json: JSONObject) -> JSONObject {
-      JSONObject(distinct: json.members.filter { !$0.value.isNull && $0.value != "" })
+    func isSubset(_ json: JSONObject, of other: JSONObject) -> Bool {
+      json.members.allSatisfy { $0.value.isNull || $0.value == "" || other[$0.name] == $0.value }
     }
-    return other.map { withoutEmptyFields($0.json) == withoutEmptyFields(json) } ?? false
+    return other.map { isSubset(json, of: $0.json) && isSubset($0.json, of: json) } ?? false
   }
 }
 
