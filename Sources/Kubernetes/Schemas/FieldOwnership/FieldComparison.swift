@@ -89,6 +89,9 @@ private struct ValueComparer {
   }
 
   private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema) -> Difference {
+    if case .none = old, let new {
+      return Difference(isChanged: true, changed: addedFields(below: new, shape))
+    }
     // Most of an object is unchanged, which an equality check detects without a traversal.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
@@ -111,9 +114,41 @@ private struct ValueComparer {
     case .elements(let keys, let element):
       difference = compareElements(old?.array ?? [], new?.array ?? [], keys, element)
     }
-    difference.isChanged = old == nil
     difference.isRemoved = new == nil
     return difference
+  }
+
+  /// Returns all paths below a value that the old object lacks.
+  private func addedFields(below value: JSONValue, _ shape: MergeSchema) -> FieldSet {
+    var nodes: [FieldSet.Node] = []
+    switch (walker.childSchemas(shape, value), value) {
+    case (.members(let fields, let rest), .object(let object)):
+      nodes = object.members.map { member in
+        var node = FieldSet.Node(.field(member.name), isMember: true)
+        switch member.value {
+        case .null, .bool, .number, .string: break
+        case .array, .object:
+          let shape = fields?.mergeSchema(of: member.name) ?? rest
+          node.children = addedFields(below: member.value, shape)
+        }
+        return node
+      }
+    case (.elements(let keys, let shape), .array(let values)):
+      var elements = walker.elements(values, keys: keys)
+      elements.sort { $0.path < $1.path }
+      nodes.reserveCapacity(elements.count)
+      for element in elements {
+        if let last = nodes.indices.last, nodes[last].element == element.path {
+          // Elements with the same key are indistinguishable, so they are treated as one.
+          nodes[last].children = FieldSet()
+        } else {
+          let children = addedFields(below: element.value, shape)
+          nodes.append(FieldSet.Node(element.path, isMember: true, children: children))
+        }
+      }
+    case (.members, _), (.elements, _), (nil, _): return FieldSet()
+    }
+    return FieldSet(nodes)
   }
 
   private func compareLeaves(_ old: JSONValue?, _ new: JSONValue?) -> Difference {
