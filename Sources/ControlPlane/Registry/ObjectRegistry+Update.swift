@@ -175,6 +175,7 @@ extension ObjectRegistry {
     }
   }
 
+  /// Returns `current`, which must be in serialized form, with the status of `json`.
   private static func withStatus(
     of json: JSONObject, _ current: JSONObject, _ kind: Kind, at now: WallTime
   ) -> JSONObject {
@@ -188,7 +189,8 @@ extension ObjectRegistry {
       from: json, into: &object, keeping: SubresourceMetadata.fieldsPreservedByStatus(of: kind))
     if kind == .namespace { Defaults.addNamespaceNameLabel(&object) }
     if let custom = kind.custom { object = custom.version.normalized(object) }
-    return object.inSerializedForm(of: kind, changed: ["metadata", "status"])
+    let changed = object["metadata"] == current["metadata"] ? ["status"] : ["metadata", "status"]
+    return object.inSerializedForm(of: kind, changed: changed)
   }
 
   /// Binds an unscheduled pod to a node (core/v1 Binding).

@@ -11,7 +11,7 @@ extension JSONObject {
 
   /// Returns the object with the named members in serialized form. The others must already be in
   /// that form.
-  public func inSerializedForm(of kind: Kind, changed names: Set<String>) -> JSONObject {
+  public func inSerializedForm(of kind: Kind, changed names: [String]) -> JSONObject {
     let serialized = keepingMembers(names).inSerializedForm(of: kind)
     var object = self
     for name in names { object[name] = serialized[name] }

@@ -101,6 +101,7 @@ extension ManagedFields {
   /// (fieldmanager capManagersManager). A version's first entry is unchanged until there is another
   /// to merge it with.
   private mutating func mergeOldestUpdates() {
+    guard entries.count > Self.updatesMax else { return }
     let updates = entries.filter { $0.manager.operation == .update }
     var surplus = updates.count - Self.updatesMax
     guard surplus > 0 else { return }

@@ -67,14 +67,17 @@ extension ManagedFields {
     entries = []
     guard let json, !json.isNull else { return }
     guard let elements = json.array else { throw .notAList }
+    entries.reserveCapacity(elements.count)
     var indices: [FieldManager.Identity: Int] = [:]
     for element in elements {
       let entry = try Entry(element, isStored: isStored)
-      let identity = entry.manager.identity
-      if let existingIndex = indices[identity] {
+      // Searching a few entries costs less than hashing them.
+      let isIndexed = elements.count > 8
+      let existing = isIndexed ? indices[entry.manager.identity] : entryIndex(of: entry.manager)
+      if let existingIndex = existing {
         entries[existingIndex] = entry
       } else {
-        indices[identity] = entries.count
+        if isIndexed { indices[entry.manager.identity] = entries.count }
         entries.append(entry)
       }
     }
@@ -143,15 +146,19 @@ extension ManagedFields.Entry {
   }
 
   var json: JSONObject {
-    var object = JSONObject()
-    if !manager.name.isEmpty { object["manager"] = .string(manager.name) }
-    object["operation"] = .string(manager.operation.rawValue)
-    object["apiVersion"] = .string(manager.apiVersion)
-    if let time { object["time"] = .string(time) }
-    object["fieldsType"] = "FieldsV1"
-    object["fieldsV1"] = .object(text)
-    if !manager.subresource.isEmpty { object["subresource"] = .string(manager.subresource) }
-    return object
+    var members: [JSONObject.Member] = []
+    members.reserveCapacity(7)
+    func add(_ name: String, _ value: JSONValue) {
+      members.append(JSONObject.Member(name: name, value: value))
+    }
+    if !manager.name.isEmpty { add("manager", .string(manager.name)) }
+    add("operation", .string(manager.operation.rawValue))
+    add("apiVersion", .string(manager.apiVersion))
+    if let time { add("time", .string(time)) }
+    add("fieldsType", "FieldsV1")
+    add("fieldsV1", .object(text))
+    if !manager.subresource.isEmpty { add("subresource", .string(manager.subresource)) }
+    return JSONObject(distinct: members)
   }
 
   private var text: JSONObject {

@@ -25,10 +25,12 @@ public enum SubresourceMetadata {
   /// (GetResetFields).
   static func fieldsUnownedByStatus(of kind: Kind) -> FieldSet {
     let preserved = fieldsPreservedByStatus(of: kind)
-    let metadata: [[PathElement]] =
-      preserved == fields
-      ? [[.field("metadata")]] : preserved.map { [.field("metadata"), .field($0)] }
-    return metadata.reduce(FieldSet(path: [.field("spec")])) { $0.union(FieldSet(path: $1)) }
+    let isWhole = preserved == fields
+    let children = isWhole ? [] : preserved.map { FieldSet.Node(.field($0), isMember: true) }
+    return FieldSet([
+      FieldSet.Node(.field("metadata"), isMember: isWhole, children: FieldSet(children)),
+      FieldSet.Node(.field("spec"), isMember: true),
+    ])
   }
 
   public static func copyMetadata(
