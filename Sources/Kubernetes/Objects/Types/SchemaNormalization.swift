@@ -135,6 +135,13 @@ extension JSONValue {
         return true
       }
       return bytes.span.containsAny { $0 == 0x0A || $0 == 0x0D }
+    case .array(let entries) where name == "managedFields" && parent == "metadata":
+      // A `fieldsV1` has no typed values, and reading it would parse its text.
+      return entries.contains { entry in
+        entry.object?.members.contains {
+          $0.name != "fieldsV1" && $0.value.mayBeNonCanonical(named: $0.name, under: "")
+        } ?? false
+      }
     case .array(let elements):
       return elements.contains { $0.mayBeNonCanonical(named: "", under: "") }
     case .object(let object): return object.mayBeNonCanonical(under: name)
