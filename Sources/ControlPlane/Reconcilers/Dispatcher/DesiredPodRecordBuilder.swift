@@ -103,8 +103,7 @@ struct DesiredPodRecordBuilder {
   }
 
   private mutating func nodeLabels() -> JSONValue? {
-    guard pod.pod?.requirements.hasNodeConstraints == true, let object = readAndGuardObject(node)
-    else { return nil }
+    guard source.spec.hasNodeConstraints, let object = readAndGuardObject(node) else { return nil }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
   }
 
