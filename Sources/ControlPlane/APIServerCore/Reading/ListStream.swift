@@ -147,9 +147,10 @@ public struct ListStream: Sendable {
       } else {
         protobufLength += 1 + prefixedLength(message.count)
       }
-      // Finding a cached message costs a fraction of encoding it.
+      // Finding a cached message costs a fraction of encoding it. Encoding is charged for each KiB,
+      // because `batchBytesMax` does not limit the first pass.
       cachedCount += wasCached ? 1 : 0
-      chunk.cost += wasCached ? (cachedCount % 16 == 0 ? 1 : 0) : 1 + message.count >> 12
+      chunk.cost += wasCached ? (cachedCount % 16 == 0 ? 1 : 0) : 1 + message.count >> 10
     }
     chunk.bytes = buffer.take()
     return chunk
