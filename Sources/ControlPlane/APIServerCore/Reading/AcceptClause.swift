@@ -20,17 +20,24 @@ struct AcceptClause: Equatable, Sendable {
   private static let clausesMax = 64
 
   private static let fieldName: Bytes = "accept"
-  /// The entire Accept header that most clients send.
-  private static let onlyJSON: Bytes = "application/json"
-  private static let clausesOfJSON = [
-    AcceptClause(type: "application", subtype: "json", parameters: [], quality: 1000)
-  ]
+  /// The Accept headers that client-go and most other clients send, parsed once.
+  private static let commonHeaders: [(line: Bytes, clauses: [AcceptClause])] = [
+    "application/json", "application/json, */*", "application/vnd.kubernetes.protobuf",
+    "application/vnd.kubernetes.protobuf, */*",
+    "application/vnd.kubernetes.protobuf,application/json",
+  ].map { (line: String) in (Bytes(line), parseClauses([Bytes(line)])) }
 
   /// Returns the clauses of a request by descending weight, then specificity, then position.
   /// Without the header, anything is accepted.
   static func clauses(_ fields: HeaderFields) -> [AcceptClause] {
     let lines = fields.values(of: fieldName)
-    if lines.count == 1, lines[0] == onlyJSON { return clausesOfJSON }
+    if lines.count == 1, let common = commonHeaders.first(where: { $0.line == lines[0] }) {
+      return common.clauses
+    }
+    return parseClauses(lines)
+  }
+
+  private static func parseClauses(_ lines: [Bytes]) -> [AcceptClause] {
     let clauses = lines.flatMap { $0.text.split(byte: ",").prefix(clausesMax) }
       .compactMap { AcceptClause($0) }
     if clauses.isEmpty {
