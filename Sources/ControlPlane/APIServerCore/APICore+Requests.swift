@@ -87,7 +87,8 @@ extension APICore {
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
-      labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
+      labels: cache.labels, extensions: extensions, unreadable: cache.unreadable,
+      applyResults: applyResults)
     defer { audit?.recordAuthorization(exchange, access) }
     if exchange.user == nil {
       if let verdict = try RequestAuthentication.authenticate(&exchange, serving) { return verdict }

@@ -126,6 +126,7 @@ public struct APICore: Core, Sendable {
   var internalIDCount: UInt64 = 0
   var watchDispatcher = WatchDispatcher()
   var lists = ListStreams()
+  let applyResults = Guarded(ApplyResultCache())
   private var stalled = StalledResponses()
   var exchanges: [RequestID: RequestState] = [:]
   /// Requests that wait until the cache has reached a revision.

@@ -20,6 +20,7 @@ struct ServerContext: Sendable {
   let labels: ObjectLabelIndex
   let extensions: ExtensionAPIs
   let unreadable: UnreadableKeys
+  let applyResults: Guarded<ApplyResultCache>
 }
 
 /// The settings that all API servers of a cluster share.

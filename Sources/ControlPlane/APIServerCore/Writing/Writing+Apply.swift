@@ -28,14 +28,13 @@ extension WriteRequest {
       configuration = KindVersionConverter.convertForStorage(configuration, of: target.kind)
     }
     if aspect == .scale { configuration = try Scale.applyConfiguration(configuration, target.kind) }
-    var merged: JSONObject
-    do throws(ApplyFailure) {
-      merged = try ManagedFields.apply(
-        configuration, to: current?.json, of: target.kind, by: manager,
-        force: options.isForced, at: context.now)
-    } catch {
-      throw APIStatus(error)
+    let input = applyCacheInput(exchange, options, aspect)
+    let cached = input.flatMap { input in
+      serving.applyResults.withLock { $0.mergedObject(target.key, input, at: context.now) }
     }
+    let result =
+      if let cached { cached } else { try merge(configuration, by: manager, options) }
+    var merged = result
     try ensureNamespace(&merged)
     try checkName(merged)
     try checkNulls(merged, aspect)
@@ -47,7 +46,35 @@ extension WriteRequest {
       ? .update(from: current, to: merged)
       : try aspect.writeIntent(from: current, to: merged, target)
     let transaction = try makeTransaction([intent], manager: manager)
+    if let input, cached == nil, transaction.writes.isEmpty {
+      serving.applyResults.withLock { $0.insert(result, target.key, input, now: serving.instant) }
+    }
     return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
+  }
+
+  private func merge(
+    _ configuration: JSONObject, by manager: FieldManager, _ options: WriteOptions
+  ) throws(APIStatus) -> JSONObject {
+    do throws(ApplyFailure) {
+      return try ManagedFields.apply(
+        configuration, to: current?.json, of: target.kind, by: manager,
+        force: options.isForced, at: context.now)
+    } catch {
+      throw APIStatus(error)
+    }
+  }
+
+  /// Returns nil if the result cannot be cached. That of a custom object also depends on its
+  /// definition and its conversion webhook.
+  private func applyCacheInput(
+    _ exchange: RequestState, _ options: WriteOptions, _ aspect: ObjectPart
+  ) -> ApplyResultCache.Input? {
+    guard aspect == .mainResource, !target.kind.isCustom, let live = current?.value else {
+      return nil
+    }
+    return ApplyResultCache.Input(
+      live: live, body: exchange.request.body, manager: options.fieldManager,
+      apiVersion: target.served.apiVersion, isForced: options.isForced)
   }
 
   private func wasApplied(by manager: String) -> Bool {
