@@ -160,6 +160,35 @@ import Testing
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
+  @Test func `the cost of deleting a namespace is linear in its objects`() throws {
+    let visits = try [20, 200].map { count in
+      var scenario = NodeScenario([NamespaceReconciler()])
+      let namespace = ObjectKey(.namespace, name: "a")
+      let manifest: JSONValue = ["metadata": ["name": "a"]]
+      try scenario.applyAsUser(.create(.namespace, try #require(manifest.object)))
+      for number in 0..<count {
+        let held: JSONValue = [
+          "metadata": ["name": .string("c\(number)"), "namespace": "a", "finalizers": ["a.test/b"]]
+        ]
+        try scenario.applyAsUser(.create(.configMap, try #require(held.object)))
+      }
+      scenario.runUntilIdle()
+      _ = scenario.resetCost()
+      let active = try #require(scenario.view[namespace])
+      try scenario.applyAsUser(.delete(active, DeleteOptions()))
+      scenario.runUntilIdle()
+      for number in 0..<count {
+        let key = ObjectKey(.configMap, namespace: "a", name: "c\(number)")
+        #expect(scenario.view[key]?.meta.isBeingDeleted == true)
+        scenario.remove(.object(key))
+        scenario.runUntilIdle()
+      }
+      #expect(scenario.view[namespace] == nil)
+      return scenario.resetCost().visits
+    }
+    #expect(visits[1] <= visits[0] * 13, "\(visits)")
+  }
+
   @Test func `the objects visited and bytes written do not grow with the namespace`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
       #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))

@@ -134,7 +134,8 @@ public struct ClusterView: Sendable {
     isFullyIndexed ? ObjectsBySelector.isIndexed(kind) : kind == .podDisruptionBudget
   }
 
-  private func addToScannedObjectCount(_ count: Int) {
+  /// Records objects that were examined, such as the entries of a `ClusterViewIndex`.
+  public func addToScannedObjectCount(_ count: Int) {
     scannedObjectCount?.withLock { $0 += count }
   }
 

@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import ReconcilerKit
@@ -46,6 +47,8 @@ public struct NamespaceReconciler: Reconciler {
     key.kind.isNamespaced ? [.object(ObjectKey(.namespace, name: key.namespace))] : []
   }
 
+  public func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)? { NamespaceContentIndex() }
+
   // MARK: - Planning
 
   public func reconcile(
@@ -68,7 +71,11 @@ public struct NamespaceReconciler: Reconciler {
           })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
-      return planContentDeletion(namespace, key.name, in: view, context)
+      let isIndexMaintained = context.index is NamespaceContentIndex
+      var index = context.index.take() as? NamespaceContentIndex ?? NamespaceContentIndex()
+      let plan = planContentDeletion(namespace, key.name, in: view, &index, context)
+      if isIndexMaintained { context.index = index }
+      return plan
     case .key: return .nothing
     }
   }
@@ -84,12 +91,12 @@ public struct NamespaceReconciler: Reconciler {
   }
 
   private func planContentDeletion(
-    _ namespace: StoredObject, _ name: String, in view: ClusterView, _ context: PlanContext
+    _ namespace: StoredObject, _ name: String, in view: ClusterView,
+    _ index: inout NamespaceContentIndex, _ context: PlanContext
   ) -> ReconcilePlan {
-    let deletions = contentDeletionSteps(name, in: view)
+    let deletions = contentDeletionSteps(name, in: view, &index)
     if !deletions.isEmpty { return ReconcilePlan(deletions, order: .independent) }
-    let remaining = RemainingNamespaceContent(
-      containedKinds(view).map { ($0, view.objects($0, in: name)) })
+    let remaining = index.remainingContent(of: containedKinds(view), in: name, view: view)
     if remaining.isEmpty {
       guard view.syncedRevision >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
@@ -108,19 +115,22 @@ public struct NamespaceReconciler: Reconciler {
 
   /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
   /// deleted before it (Kubernetes' OrderedNamespaceDeletion).
-  private func contentDeletionSteps(_ name: String, in view: ClusterView) -> [WriteStep] {
-    let pods = view.objects(.pod, in: name)
+  private func contentDeletionSteps(
+    _ name: String, in view: ClusterView, _ index: inout NamespaceContentIndex
+  ) -> [WriteStep] {
+    let hasPods = view.count(of: .pod, in: name) > 0
     // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
-    let unreadable = view.unreadableObjects(pods.isEmpty ? nil : .pod, in: name)
+    let unreadable = view.unreadableObjects(hasPods ? .pod : nil, in: name)
     guard unreadable.isEmpty else {
       return unreadable.prefix(Self.deletionsPerPlanMax).map { WriteStep([.remove($0)]) }
     }
-    let kinds = pods.isEmpty ? containedKinds(view).filter { $0 != .pod } : [.pod]
+    let kinds = hasPods ? [.pod] : containedKinds(view)
     var steps: [WriteStep] = []
-    for kind in kinds {
-      for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {
-        if steps.count == Self.deletionsPerPlanMax { return steps }
-        steps.append(WriteStep([.delete(object)]))
+    for kind in kinds where view.count(of: kind, in: name) > 0 {
+      let limit = Self.deletionsPerPlanMax - steps.count
+      guard limit > 0 else { break }
+      steps += index.undeletedObjects(kind, in: name, limit: limit, view: view).map {
+        WriteStep([.delete($0)])
       }
     }
     return steps

@@ -8,13 +8,9 @@ struct RemainingNamespaceContent {
   private var counts: [(kind: Kind, count: Int)] = []
   private var finalizerCounts: [String: Int] = [:]
 
-  init(_ contents: [(Kind, ArraySlice<StoredObject>)]) {
-    for (kind, objects) in contents where !objects.isEmpty {
-      counts.append((kind, objects.count))
-      for object in objects {
-        for finalizer in Set(object.meta.finalizers) { finalizerCounts[finalizer, default: 0] += 1 }
-      }
-    }
+  mutating func add(_ kind: Kind, count: Int, finalizerCounts: [String: Int]) {
+    counts.append((kind, count))
+    self.finalizerCounts.merge(finalizerCounts, uniquingKeysWith: +)
   }
 
   var isEmpty: Bool { counts.isEmpty }

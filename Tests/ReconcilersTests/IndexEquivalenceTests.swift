@@ -1,0 +1,74 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `Indexes give the same results as scans` {
+  /// A cache that receives random changes, and one reconciler's index of it.
+  private struct Cache {
+    var view = ClusterView()
+    var index: (any ClusterViewIndex)?
+    var random: PRNG
+    let reconciler: any Reconciler
+    private var revision: Int64 = 0
+
+    init(_ reconciler: any Reconciler, seed: UInt64) {
+      self.reconciler = reconciler
+      random = PRNG(seed: seed)
+      index = reconciler.makeIndex(of: ClusterView())
+    }
+
+    mutating func pick<Value>(_ values: [Value]) -> Value {
+      values[random.randomBelow(values.count)]
+    }
+
+    mutating func put(_ key: StoreKey, _ json: JSONValue) {
+      revision += 1
+      let new = StoredObject(
+        key: key, json: json.object ?? JSONObject(), createRevision: 1, modRevision: revision)
+      let old = view.put(new)
+      index?.update(old: old, new: new, in: view)
+    }
+
+    mutating func putOrRemove(_ key: StoreKey, _ json: JSONValue) {
+      guard random.randomBelow(3) == 0 else { return put(key, json) }
+      if let old = view.remove(key) { index?.update(old: old, new: nil, in: view) }
+    }
+
+    /// Plans a key with the maintained index, and without an index.
+    mutating func plans(_ key: ObjectKey) -> (indexed: ReconcilePlan, scanned: ReconcilePlan) {
+      var context = PlanContext(now: NodeScenario.start, random: PRNG(seed: 1))
+      let scanned = reconciler.reconcile(.object(key), in: view, context: &context)
+      context.index = index
+      let indexed = reconciler.reconcile(.object(key), in: view, context: &context)
+      index = context.index
+      return (indexed, scanned)
+    }
+  }
+
+  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  func `the content of a terminating namespace`(seed: UInt64) {
+    var cache = Cache(NamespaceReconciler(), seed: seed)
+    let namespace = ObjectKey(.namespace, name: "a")
+    let time: JSONValue = "2026-01-01T00:00:00Z"
+    cache.put(.object(namespace), ["metadata": ["name": "a", "deletionTimestamp": time]])
+    for _ in 0..<300 {
+      let kind = cache.pick([Kind.pod, .configMap, .secret])
+      let name = cache.pick(["p", "q"])
+      let finalizers: JSONValue = cache.pick([[], ["x/a"], ["x/a", "x/b"]])
+      var json: JSONValue = [
+        "metadata": ["name": .string(name), "namespace": "a", "finalizers": finalizers]
+      ]
+      if cache.pick([true, true, false]) {
+        json = json.setting(["metadata", "deletionTimestamp"], time)
+      }
+      cache.putOrRemove(.object(ObjectKey(kind, namespace: "a", name: name)), json)
+      guard cache.pick([true, false]) else { continue }
+      let plans = cache.plans(namespace)
+      #expect(plans.indexed == plans.scanned)
+    }
+  }
+}
