@@ -189,6 +189,34 @@ import Testing
     #expect(visits[1] <= visits[0] * 13, "\(visits)")
   }
 
+  @Test func `the cost of a quota recount does not grow with the counted objects`() throws {
+    let visits = try [20, 200].map { count in
+      var scenario = NodeScenario([QuotaReconciler()])
+      for number in 0..<count {
+        scenario.put(podObject("p\(number)", requests: ["memory": "1Mi"]))
+        scenario.put([
+          "kind": "ConfigMap",
+          "metadata": ["name": .string("c\(number)"), "namespace": "default"],
+        ])
+      }
+      let quota: JSONValue = [
+        "metadata": ["name": "q", "namespace": "default"],
+        "spec": ["hard": ["memory": "1Gi", "configmaps": "900"]],
+      ]
+      try scenario.applyAsUser(.create(.resourceQuota, try #require(quota.object)))
+      scenario.runUntilIdle()
+      _ = scenario.resetCost()
+      scenario.remove(.object(ObjectKey(.pod, namespace: "default", name: "p7")))
+      scenario.runUntilIdle()
+      let visits = scenario.resetCost().visits
+      let used = scenario.view.objects(.resourceQuota).first?.json["status"]?["used"]
+      #expect(used?["memory"]?.string == "\(count - 1)Mi")
+      #expect(used?["configmaps"]?.string == "\(count)")
+      return visits
+    }
+    #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
+  }
+
   @Test func `the objects visited and bytes written do not grow with the namespace`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
       #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))

@@ -71,4 +71,33 @@ import Testing
       #expect(plans.indexed == plans.scanned)
     }
   }
+
+  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  func `the usage of a quota`(seed: UInt64) {
+    var cache = Cache(QuotaReconciler(), seed: seed)
+    let quota = ObjectKey(.resourceQuota, namespace: "default", name: "q")
+    let hard: JSONValue = ["pods": "9", "memory": "1Ti", "count/pods": "9", "secrets": "9"]
+    for step in 0..<400 {
+      if step % 50 == 0 {
+        let scopes: JSONValue = cache.pick([[], ["Terminating"]])
+        let metadata: JSONValue = ["name": "q", "namespace": "default"]
+        cache.put(
+          .object(quota), ["metadata": metadata, "spec": ["hard": hard, "scopes": scopes]])
+      }
+      let name = cache.pick(["a", "b", "c", "d", "e"])
+      let sizes: [JSONValue] = ["0", "1Gi", "512Mi", "1024k", "1024e3"]
+      let invalidSizes: [JSONValue] = ["-1Gi", "9e28"]
+      let memory = cache.pick(seed > 6 ? sizes + invalidSizes : sizes)
+      let spec: JSONValue = cache.pick([[:], ["activeDeadlineSeconds": 5]])
+      let phase: JSONValue = cache.pick(["Running", "Running", "Failed"])
+      let pod = podObject(name, requests: ["memory": memory], spec: spec, status: ["phase": phase])
+      let kind = cache.pick([Kind.pod, .pod, .secret])
+      cache.putOrRemove(
+        .object(ObjectKey(kind, namespace: "default", name: name)),
+        kind == .pod ? pod : ["metadata": ["name": .string(name), "namespace": "default"]])
+      guard cache.pick([true, false]) else { continue }
+      let plans = cache.plans(quota)
+      #expect(plans.indexed == plans.scanned)
+    }
+  }
 }

@@ -238,6 +238,15 @@ public struct ClusterView: Sendable {
     !firstObjects(1, among: slice(of: kind, in: nil), where: matches).isEmpty
   }
 
+  /// Returns the first match in key order.
+  public func firstObject(
+    _ kind: Kind, in namespace: String?, where matches: (StoredObject) -> Bool
+  )
+    -> StoredObject?
+  {
+    firstObjects(1, among: slice(of: kind, in: namespace), where: matches).first
+  }
+
   private func firstObjects(
     _ limit: Int, among objects: ArraySlice<StoredObject>, where matches: (StoredObject) -> Bool
   ) -> [StoredObject] {

@@ -114,22 +114,29 @@ struct Quota {
     }
   }
 
+  /// Returns how much one object uses of the limited resources.
+  func usage(of json: JSONObject, _ kind: Kind) -> ResourceSums {
+    guard appliesTo(json, kind) else { return ResourceSums() }
+    return QuotaUsage.usage(json, kind).filtered {
+      hard[$0] != nil && QuotaUsage.kindConsumesResource(kind, $0)
+    }
+  }
+
   func usage(of kind: Kind, in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
-    let names = Set(limitedResources(of: kind))
-    for other in view.objects(kind, in: object.objectKey?.namespace)
-    where appliesTo(other.json, kind) {
-      sums.add(QuotaUsage.usage(other.json, kind).filtered(names.contains))
+    for other in view.objects(kind, in: object.objectKey?.namespace) {
+      sums.add(usage(of: other.json, kind))
     }
     return sums
   }
 
   /// Returns the quota usage of all objects in `view`, with an entry for each limited resource.
-  func usage(in view: ClusterView) -> ResourceSums {
+  /// `readableUsage` returns the usage of the readable objects of a kind.
+  func usage(in view: ClusterView, readableUsage: (Kind) -> ResourceSums) -> ResourceSums {
     var sums = ResourceSums()
     for name in hard.names { sums[name] = Quantity(0) }
     for kind in Self.kinds(limitedBy: hard.names, among: Kind.all + view.types.customKinds) {
-      sums.add(usage(of: kind, in: view))
+      sums.add(readableUsage(kind))
       let unreadable = view.unreadableObjects(kind, in: object.objectKey?.namespace)
       guard !unreadable.isEmpty else { continue }
       // Unreadable objects are included in object counts. Their usage of other resources is

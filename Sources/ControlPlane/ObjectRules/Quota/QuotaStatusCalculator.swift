@@ -10,9 +10,12 @@ public enum QuotaStatusCalculator {
     -> JSONObject?
   {
     let parsed = Quota(quota)
-    let used = parsed.usage(in: view)
+    return withUsage(parsed.usage(in: view) { parsed.usage(of: $0, in: view) }, parsed)
+  }
+
+  static func withUsage(_ used: ResourceSums, _ parsed: Quota) -> JSONObject? {
     if parsed.isStatusCurrent(used) { return nil }
-    var json = quota.json
+    var json = parsed.object.json
     json.editMember("status") { status in
       status["hard"] = parsed.hard.list.value
       status["used"] = used.list.value

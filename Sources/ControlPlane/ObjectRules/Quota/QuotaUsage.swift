@@ -17,6 +17,11 @@ enum QuotaUsage {
   /// Events are not counted, because they expire.
   static func isCounted(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
 
+  /// Whether objects of this kind differ in their usage. Must match the cases in `usage`.
+  static func dependsOnContent(_ kind: Kind) -> Bool {
+    kind == .pod || kind == .service || kind == .persistentVolumeClaim || kind == .resourceClaim
+  }
+
   static func usage(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
     var sums = ResourceSums()
     guard isCounted(kind) else { return sums }

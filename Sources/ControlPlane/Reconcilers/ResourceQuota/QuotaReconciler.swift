@@ -71,6 +71,8 @@ public struct QuotaReconciler: Reconciler {
     return old.meta.generation != new.meta.generation || old.pod == nil
   }
 
+  public func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)? { QuotaUsageIndex() }
+
   // MARK: - Planning
 
   public func reconcile(
@@ -80,9 +82,16 @@ public struct QuotaReconciler: Reconciler {
       return .nothing
     }
     guard view.syncedRevision >= quota.modRevision else { return .waiting(for: quota.modRevision) }
-    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
-      return .nothing
+    let counted: JSONObject?
+    // The index is moved out in a statement of its own, so that it is mutated without a copy.
+    var index = context.index.take() as? QuotaUsageIndex
+    if index != nil {
+      counted = index?.withRecalculatedUsage(quota, in: view)
+      context.index = index
+    } else {
+      counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view)
     }
+    guard let counted else { return .nothing }
     return .singleWrite(.updateStatus(from: quota, to: counted))
   }
 }
