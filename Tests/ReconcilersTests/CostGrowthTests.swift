@@ -217,6 +217,45 @@ import Testing
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }
 
+  @Test func `the cost of a claim without an exact fit does not grow with other volumes or claims`()
+    throws
+  {
+    let visits = try [40, 400].map { count in
+      var scenario = NodeScenario([VolumeBinder()])
+      func create(_ kind: Kind, _ name: String, size: Int, className: JSONValue = "static") throws {
+        let storage: JSONValue = ["storage": .string("\(size)Gi")]
+        var json: JSONValue = [
+          "metadata": ["name": .string(name)],
+          "spec": ["accessModes": ["ReadWriteOnce"], "storageClassName": className],
+        ]
+        if kind == .persistentVolume {
+          json = json.setting(["spec", "capacity"], storage)
+            .setting(["spec", "hostPath"], ["path": "/v"])
+        } else {
+          json = json.setting(["spec", "resources"], ["requests": storage])
+            .setting(["metadata", "namespace"], "default")
+        }
+        try scenario.applyAsUser(.create(kind, json.object ?? JSONObject()))
+        scenario.runUntilIdle()
+      }
+      for number in 1...count {
+        try create(.persistentVolume, "v\(number)", size: 2 * number)
+        try create(.persistentVolumeClaim, "other\(number)", size: 1, className: "other")
+      }
+      _ = scenario.resetCost()
+      try create(.persistentVolumeClaim, "small", size: 13)
+      try create(.persistentVolumeClaim, "large", size: 5000)
+      try create(.persistentVolume, "late", size: 6000)
+      let visits = scenario.resetCost().visits
+      let volumes = scenario.view.objects(.persistentVolumeClaim).compactMap {
+        $0.json["spec"]?["volumeName"]?.string
+      }
+      #expect(volumes == ["late", "v7"])
+      return visits
+    }
+    #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
+  }
+
   @Test func `the objects visited and bytes written do not grow with the namespace`() throws {
     for (small, large) in zip(try costs(applications: 20), try costs(applications: 200)) {
       #expect(small.cost.writtenBytes > 0 && (small.cost.visits > 0 || small.change == "configure"))

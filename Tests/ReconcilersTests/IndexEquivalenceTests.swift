@@ -100,4 +100,42 @@ import Testing
       #expect(plans.indexed == plans.scanned)
     }
   }
+
+  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  func `the best fit for a claim`(seed: UInt64) throws {
+    var cache = Cache(VolumeBinder(), seed: seed)
+    func randomSpec() -> JSONValue {
+      let modes: JSONValue = cache.pick([
+        ["ReadWriteOnce"], ["ReadWriteOnce", "ReadWriteMany"], ["ReadOnlyMany", "ReadWriteOnce"],
+      ])
+      let className: JSONValue = cache.pick(["a", "a", "b"])
+      let mode: JSONValue = cache.pick(["Filesystem", "Filesystem", "Block"])
+      return ["accessModes": modes, "storageClassName": className, "volumeMode": mode]
+    }
+    let sizes: [JSONValue] = ["1Gi", "1024Mi", "2Gi", "3Gi"]
+    let labels: [JSONValue] = [[:], ["x": "1"], ["x": "2"], ["x": "1", "y": "1"]]
+    for _ in 0..<300 {
+      let name = "v\(cache.random.randomBelow(30))"
+      var spec = randomSpec().setting(["capacity", "storage"], cache.pick(sizes))
+      if cache.pick([true, false, false, false]) {
+        spec = spec.setting(["claimRef"], ["namespace": "default", "name": "other"])
+      }
+      let metadata: JSONValue = ["name": .string(name), "labels": cache.pick(labels)]
+      cache.putOrRemove(
+        .object(ObjectKey(.persistentVolume, name: name)), ["metadata": metadata, "spec": spec])
+      let request = randomSpec().setting(["resources", "requests", "storage"], cache.pick(sizes))
+        .setting(["selector", "matchLabels"], cache.pick(labels))
+      let object = StoredObject.of([
+        "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+        "metadata": ["name": "c", "namespace": "default"], "spec": request,
+      ])
+      let claim = try #require(VolumeClaim(object))
+      let index = try #require(cache.index as? FreeVolumeIndex)
+      let found = index.bestFit(for: claim, hash: cache.random.randomBelow(99), in: cache.view)
+      let matches = claim.matchingVolumes(among: PersistentVolume.unreservedVolumes(in: cache.view))
+      let best = matches.filter { $0.fitRank == matches[0].fitRank }.map(\.name)
+      let isBest = found.map { best.contains($0.name) } ?? best.isEmpty
+      #expect(isBest)
+    }
+  }
 }

@@ -222,17 +222,6 @@ public struct ClusterView: Sendable {
     return firstObjects(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }
 
-  /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
-  /// wrapping around at the end.
-  public func sampleMembers(_ limit: Int, of group: IndexedObjectGroup, startingAt offset: Int)
-    -> [StoredObject]
-  {
-    precondition(isFullyIndexed, "the view does not have this group")
-    let all = indexes.byGroup[group]?.items ?? []
-    addToScannedObjectCount(min(limit, all.count))
-    return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
-  }
-
   /// Stops at the first match.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
     !firstObjects(1, among: slice(of: kind, in: nil), where: matches).isEmpty

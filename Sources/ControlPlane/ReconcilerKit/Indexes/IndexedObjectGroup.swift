@@ -19,6 +19,8 @@ public enum IndexedObjectGroup: Hashable, Sendable {
   case freeVolumes
   /// The claims with this `volumeName`.
   case claims(referencing: String)
+  /// The claims without a `volumeName` that have this StorageClass name, or none if it is empty.
+  case unboundClaimsOfClass(String)
   /// The PersistentVolumes that refer to this CSI volume, and the nodes' desired state for it.
   case csiVolume(CSIVolumeID)
   case attachments(ofVolume: String)
@@ -69,7 +71,10 @@ public enum IndexedObjectGroup: Hashable, Sendable {
       let spec = ResourceV1.ResourceSlice(object).spec
       return [.slices(node: spec.nodeName ?? ""), .pool(driver: spec.driver, name: spec.pool.name)]
     case .persistentVolumeClaim:
-      return [.claims(referencing: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
+      let spec = CoreV1.PersistentVolumeClaim(object).spec
+      guard spec.volumeName.isEmpty else { return [.claims(referencing: spec.volumeName)] }
+      let betaClassName = object.meta.annotations["volume.beta.kubernetes.io/storage-class"]
+      return [.unboundClaims, .unboundClaimsOfClass(betaClassName ?? spec.storageClassName ?? "")]
     case .persistentVolume:
       let spec = CoreV1.PersistentVolume(object).spec
       let csi = CSIVolumeID(spec).map { [IndexedObjectGroup.csiVolume($0)] } ?? []

@@ -65,21 +65,13 @@ struct ClaimBindingPlanner {
   /// claims do not all choose the same volume.
   private var bestFit: PersistentVolume? {
     let hash = Int(CRC32C.checksum(claim.object.keyBytes))
-    if let exact = exactlyMatchingVolume(startingAt: hash) { return exact }
+    if let index = context.index as? FreeVolumeIndex, !context.plantedBug.is(.volumeBoundTwice) {
+      return index.bestFit(for: claim, hash: hash, in: view)
+    }
     let matches = claim.matchingVolumes(among: candidates)
     guard let first = matches.first else { return nil }
     let tiedCount = matches.count { $0.fitRank == first.fitRank }
     return matches[hash % tiedCount]
-  }
-
-  /// Returns a volume that offers exactly what the claim requests, if a short search finds one. No
-  /// volume can fit better, so the others need not be compared.
-  private func exactlyMatchingVolume(startingAt offset: Int) -> PersistentVolume? {
-    if context.plantedBug.is(.volumeBoundTwice) { return nil }
-    let exactRank = (Set(claim.accessModes).count, claim.request)
-    return view.sampleMembers(32, of: .freeVolumes, startingAt: offset).lazy
-      .compactMap(PersistentVolume.init)
-      .first { $0.fitRank == exactRank && !claim.matchingVolumes(among: [$0]).isEmpty }
   }
 
   private var candidates: [PersistentVolume] {

@@ -40,6 +40,8 @@ public struct VolumeBinder: Reconciler {
     }
   }
 
+  public func makeIndex(of view: ClusterView) -> (any ClusterViewIndex)? { FreeVolumeIndex(view) }
+
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
@@ -62,7 +64,7 @@ public struct VolumeBinder: Reconciler {
       VolumeClaim(object).map { ClaimBindingPlanner(claim: $0, view: view, context: context) }
     }
     // Volumes that are created together choose among several claims, to avoid conflicts.
-    let candidates = view.firstMembers(16, of: .unboundClaims) {
+    let candidates = view.firstMembers(16, of: .unboundClaimsOfClass(volume.className)) {
       makeBindingPlanner($0)?.isBindable(given: volume) == true
     }
     guard !candidates.isEmpty,
