@@ -1,5 +1,6 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
 import ReconcilerKit
 import Testing
@@ -252,6 +253,48 @@ import Testing
       }
       #expect(volumes == ["late", "v7"])
       return visits
+    }
+    #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
+  }
+
+  @Test func `the cost of an Ingress or a node does not grow with other Ingresses and nodes`()
+    throws
+  {
+    let visits = try [20, 200].map { count in
+      var scenario = NodeScenario([IngressReconciler()])
+      func addNode(_ name: String, role: JSONValue) {
+        scenario.put(nodeObject(name, labels: ["role": role]))
+        scenario.put(.actualProxy(name), [:])
+        scenario.runUntilIdle()
+      }
+      func addIngress(_ name: String) throws {
+        let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
+        let ingress: JSONValue = [
+          "metadata": ["name": .string(name), "namespace": "default"],
+          "spec": ["ingressClassName": "own", "defaultBackend": backend],
+        ]
+        try scenario.applyAsUser(.create(.ingress, ingress.object ?? JSONObject()))
+        scenario.runUntilIdle()
+        let revision = JSONValue.number(JSONNumber(scenario.revision))
+        scenario.put(.actualIngress("edge"), ["revision": revision, "filters": true])
+        scenario.runUntilIdle()
+      }
+      let own: JSONValue = [
+        "metadata": ["name": "own"], "spec": ["controller": .string(IngressClasses.controller)],
+      ]
+      scenario.put(
+        .object(ObjectKey(IngressClasses.kind, name: "own")),
+        own.setting(["metadata", "annotations", IngressClasses.nodeSelector], "role=edge"))
+      addNode("edge", role: "edge")
+      for number in 0..<count {
+        addNode("n\(number)", role: "worker")
+        try addIngress("i\(number)")
+      }
+      _ = scenario.resetCost()
+      try addIngress("new")
+      addNode("new", role: "worker")
+      #expect(scenario.view[.desiredIngress(node: "edge", name: "default.new")] != nil)
+      return scenario.resetCost().visits
     }
     #expect(visits[1] * 10 <= visits[0] * 13, "\(visits)")
   }

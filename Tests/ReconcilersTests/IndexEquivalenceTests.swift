@@ -138,4 +138,30 @@ import Testing
       #expect(isBest)
     }
   }
+
+  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  func `the ingress records of nodes, and the nodes with a label`(seed: UInt64) throws {
+    var cache = Cache(IngressReconciler(), seed: seed)
+    let selector = try LabelSelector(parsing: "role=edge")
+    for step in 1...300 {
+      let labeled = "n\(cache.random.randomBelow(20))"
+      let role: JSONValue = cache.pick(["edge", "a", "b", "c", "d"])
+      cache.putOrRemove(
+        .object(ObjectKey(.node, name: labeled)), nodeObject(labeled, labels: ["role": role]))
+      let node = cache.pick(["n1", "n10", "n2"])
+      let name = cache.pick(["a.x", "a.y", "b.x"])
+      cache.putOrRemove(.desiredIngress(node: node, name: name), [:])
+      let view = cache.view
+      let revision = Int64(cache.random.randomBelow(2 * step))
+      let stored = NodeIngressRecords.storedRecords(for: node, in: view).map(\.record)
+      let recent = stored.filter { $0.modRevision > revision }
+      #expect(Set(view.ingressRecords(onNode: node, changedAfter: revision)) == Set(recent))
+      #expect(view.hasIngressRecords(onNode: node) == !stored.isEmpty)
+      let nodes = Array(view.objects(.node))
+      let serving = nodes.filter { view[.desiredIngress(node: $0.meta.name, name: name)] != nil }
+      #expect(NodeIngressRecords.nodes(withRecord: name, in: view) == serving)
+      let selected = nodes.filter { selector.matches($0.meta.labels) }
+      #expect(view.objects(.node, in: "", matching: selector) == selected)
+    }
+  }
 }

@@ -78,7 +78,7 @@ public struct ClusterView: Sendable {
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
     if selector.isNothing { return [] }
-    let all = slice(of: kind, in: namespace)
+    let all = slice(of: kind, in: kind.isNamespaced ? namespace : nil)
     // For a large share of the namespace, a scan is cheaper than looking up and sorting names.
     guard hasLabelIndex(kind),
       let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
@@ -207,6 +207,19 @@ public struct ClusterView: Sendable {
   /// Returns all entries under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
     countingAsScanned(indexes.entriesByNode[node]?.items[...])
+  }
+
+  /// Returns the ingress records of a node that changed after a revision, oldest first.
+  public func ingressRecords(onNode node: String, changedAfter revision: Int64 = .min)
+    -> ArraySlice<StoredObject>
+  {
+    precondition(isFullyIndexed, "the view does not have this index")
+    return countingAsScanned(indexes.ingressRecords.records(onNode: node, changedAfter: revision))
+  }
+
+  public func hasIngressRecords(onNode node: String) -> Bool {
+    precondition(isFullyIndexed, "the view does not have this index")
+    return indexes.ingressRecords.hasRecords(onNode: node)
   }
 
   public func members(of group: IndexedObjectGroup) -> ArraySlice<StoredObject> {
@@ -394,6 +407,7 @@ public struct ClusterView: Sendable {
 
   private mutating func indexGroups(from old: StoredObject?, to new: StoredObject?) {
     guard isFullyIndexed || (new ?? old)?.objectKey?.kind == .service else { return }
+    indexes.ingressRecords.update(from: old, to: new)
     if let old {
       for group in IndexedObjectGroup.groups(of: old) {
         Self.remove(old.keyBytes, from: &indexes.byGroup, group)
@@ -465,4 +479,5 @@ private struct ClusterViewIndexes: Sendable {
   var byGroup: [IndexedObjectGroup: SortedObjects] = [:]
   var byLabel = ObjectsByLabel()
   var bySelector = ObjectsBySelector()
+  var ingressRecords = IngressRecordsByRevision()
 }

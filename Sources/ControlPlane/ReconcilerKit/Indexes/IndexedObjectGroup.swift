@@ -34,6 +34,8 @@ public enum IndexedObjectGroup: Hashable, Sendable {
   /// The Ingresses, Gateways and routes that refer to this Service, Secret or Gateway. For a
   /// Namespace, the Ingresses in other namespaces that refer to an object in it.
   case ingresses(referencing: ObjectKey)
+  /// The copies of the ingress record with this name, on all nodes.
+  case ingressRecords(named: String)
   /// The Namespaces with the annotation of `HostnameReservations`.
   case namespacesReservingHosts
   case loadBalancers
@@ -54,6 +56,7 @@ public enum IndexedObjectGroup: Hashable, Sendable {
     case .object(let key): return groups(of: object, at: key)
     case .actualNode: return object.enforcesNetworkPolicies ? [] : [.reportsWithoutPolicies]
     case .desiredVolume: return object.desiredCSIVolume.map { [.csiVolume($0)] } ?? []
+    case .desiredIngress(_, let name): return [.ingressRecords(named: name)]
     case .actualProxy: return [.proxyReports]
     case .grant(_, let source):
       guard case .object(let key)? = StoreKey(source) else { return [] }

@@ -7,7 +7,7 @@ struct ObjectsByLabel: Sendable {
   /// Whether objects of this kind are indexed. These are the kinds that reconcilers select by
   /// label.
   static func isIndexed(_ kind: Kind) -> Bool {
-    kind == .pod || kind == .endpointSlice || kind == .replicaSet
+    kind == .pod || kind == .endpointSlice || kind == .replicaSet || kind == .node
   }
 
   mutating func update(_ key: ObjectKey, from old: StoredObject?, to new: StoredObject?) {

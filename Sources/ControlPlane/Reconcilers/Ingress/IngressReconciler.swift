@@ -27,7 +27,9 @@ public struct IngressReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    let affected = NodeIngressRecords.ownerKeys(of: [.ingress], affectedBy: old, new, in: view)
+    let affected =
+      Self.concernsUnusedNode(old, new, in: view)
+      ? [] : NodeIngressRecords.ownerKeys(of: [.ingress], affectedBy: old, new, in: view)
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind == .ingress: return [.object(key)]
     case .object(let key)? where key.kind == IngressClasses.kind:
@@ -39,6 +41,29 @@ public struct IngressReconciler: Reconciler {
     case .desiredIngress(let node, _)?, .actualIngress(let node)?:
       return affected + [.key(.actualIngress(node))]
     default: return affected
+    }
+  }
+
+  /// Whether a change is to a Node or its proxy, and the node has no records and is selected by no
+  /// class. Such a change affects no Ingress.
+  private static func concernsUnusedNode(
+    _ old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> Bool {
+    let name: String
+    let versions: [StoredObject?]
+    switch (new ?? old)?.key {
+    case .object(let key)? where key.kind == .node: (name, versions) = (key.name, [old, new])
+    case .actualProxy(let node)? where old == nil:
+      (name, versions) = (node, [view[ObjectKey(.node, name: node)]])
+    default: return false
+    }
+    guard !view.hasIngressRecords(onNode: name) else { return false }
+    return !view.contains(IngressClasses.kind) { ingressClass in
+      let text = ingressClass.meta.annotations[IngressClasses.nodeSelector] ?? ""
+      guard IngressClasses.isKeelsonClass(ingressClass),
+        let selector = try? LabelSelector(parsing: text)
+      else { return false }
+      return versions.compactMap(\.self).contains { selector.matches($0.meta.labels) }
     }
   }
 
@@ -93,8 +118,10 @@ public struct IngressReconciler: Reconciler {
 
   /// Removes a deleted node's `IngressRecord`s, and the ingress report of a node that has none.
   private static func cleanUpNode(_ node: String, in view: ClusterView) -> ReconcilePlan {
+    guard !view.hasIngressRecords(onNode: node) || view[ObjectKey(.node, name: node)] == nil else {
+      return .nothing
+    }
     let records = NodeIngressRecords.storedRecords(for: node, in: view).map(\.record)
-    guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }
     let leftovers = records + [view[.actualIngress(node)]].compactMap(\.self)
     return ReconcilePlan(leftovers.map { WriteStep([.remove($0)]) })
   }

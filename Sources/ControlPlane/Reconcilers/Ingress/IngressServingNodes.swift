@@ -83,11 +83,11 @@ struct IngressServingNodes {
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }
       addProblem(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
-      return view.objects(.node).filter(hasRecord)
+      return NodeIngressRecords.nodes(withRecord: name, in: view)
     }
     // Keep a node that already has the `IngressRecord`, because its proxy may only be restarting.
-    let nodes = view.objects(.node).filter {
-      selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
+    let nodes = view.objects(.node, in: "", matching: selector).filter {
+      view[.actualProxy($0.meta.name)] != nil || hasRecord($0)
     }
     if nodes.isEmpty {
       addProblem(

@@ -31,14 +31,24 @@ enum NodeIngressRecords {
     }
   }
 
+  /// Returns the existing Nodes that have the record with this name, in key order.
+  static func nodes(withRecord name: String, in view: ClusterView) -> [StoredObject] {
+    view.members(of: .ingressRecords(named: name)).compactMap { record -> StoredObject? in
+      guard case .desiredIngress(let node, _) = record.key else { return nil }
+      return view[ObjectKey(.node, name: node)]
+    }.sorted { $0.keyBytes < $1.keyBytes }
+  }
+
   /// Returns the steps that write an object's records to these nodes, and remove them from all
   /// others.
   static func syncSteps(_ records: [String: IngressRecord], of key: ObjectKey, in view: ClusterView)
     -> [WriteStep]
   {
-    view.objects(.node).compactMap { node in
-      let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: recordName(of: key))
-      guard let json = records[node.meta.name]?.json else {
+    let name = recordName(of: key)
+    let current = nodes(withRecord: name, in: view).map(\.meta.name)
+    return Set(current).union(records.keys).sorted().compactMap { node in
+      let recordKey = StoreKey.desiredIngress(node: node, name: name)
+      guard let json = records[node]?.json else {
         return view[recordKey].map { WriteStep([.remove($0)]) }
       }
       return view[recordKey]?.json == json
@@ -67,14 +77,27 @@ enum NodeIngressRecords {
     case .actualIngress(let node)?:
       let before = IngressReport(old?.json ?? JSONObject())
       let after = IngressReport(new?.json ?? JSONObject())
-      keys = storedRecords(for: node, in: view).filter { name, record in
-        before.failure != after.failure || before.problems[name] != after.problems[name]
-          || before.supportsFilters != after.supportsFilters
-          || min(before.revision, after.revision) < record.modRevision
-      }.compactMap { ownerKey(of: $0.name) }
+      keys = recordNames(on: node, affectedBy: before, after, in: view).compactMap(ownerKey)
     default: keys = []
     }
     return keys.filter { kinds.contains($0.kind) }.map(WorkKey.object)
+  }
+
+  /// Returns the sorted names of a node's records whose status may differ between two reports.
+  private static func recordNames(
+    on node: String, affectedBy before: IngressReport, _ after: IngressReport, in view: ClusterView
+  ) -> [String] {
+    let affectsAll =
+      before.failure != after.failure || before.supportsFilters != after.supportsFilters
+    let revision = affectsAll ? Int64.min : min(before.revision, after.revision)
+    var names = Set(before.problems.keys).union(after.problems.keys).filter {
+      before.problems[$0] != after.problems[$0]
+        && view[.desiredIngress(node: node, name: $0)] != nil
+    }
+    for record in view.ingressRecords(onNode: node, changedAfter: revision) {
+      if case .desiredIngress(_, let name) = record.key { names.insert(name) }
+    }
+    return names.sorted()
   }
 
   private static func hasSameServingState(_ old: StoredObject?, _ new: StoredObject?) -> Bool {

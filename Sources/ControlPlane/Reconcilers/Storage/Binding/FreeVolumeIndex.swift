@@ -52,7 +52,7 @@ struct FreeVolumeIndex: ClusterViewIndex {
     let labeled = volume.meta.labels.map { Group(className: className, label: "\($0)=\($1)") }
     for group in Set(labeled + [Group(className: className)]) {
       var list = entries[group]?.removeValue(forKey: features) ?? []
-      let position = Self.countLeading(list) {
+      let position = list.countLeading {
         $0.capacity == capacity ? $0.object.keyBytes < object.keyBytes : $0.capacity < capacity
       }
       if isMember {
@@ -89,10 +89,10 @@ struct FreeVolumeIndex: ClusterViewIndex {
       largest.mismatchMessage(with: claim) == nil
     else { return nil }
     let request = claim.request
-    var start = countLeading(list) { $0.capacity < request }
+    var start = list.countLeading { $0.capacity < request }
     while start < list.count {
       let capacity = list[start].capacity
-      let tiedCount = countLeading(list) { $0.capacity <= capacity } - start
+      let tiedCount = list.countLeading { $0.capacity <= capacity } - start
       for offset in 0..<tiedCount {
         view.addToScannedObjectCount(1)
         // The volume is read from the cache, because the index misses quarantined changes.
@@ -106,15 +106,5 @@ struct FreeVolumeIndex: ClusterViewIndex {
       start += tiedCount
     }
     return nil
-  }
-
-  /// Returns the number of entries that meet a condition. They must precede all other entries.
-  private static func countLeading(_ list: [Entry], where isLeading: (Entry) -> Bool) -> Int {
-    var (low, high) = (0, list.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if isLeading(list[middle]) { low = middle + 1 } else { high = middle }
-    }
-    return low
   }
 }
