@@ -80,7 +80,7 @@ import Testing
     let restarted = cache.handle(
       list: .rejected(.compacted), now: Instant(nanoseconds: 0), random: &random)
     guard case .list(let request, nil) = restarted, request.revision == 0 else {
-      Issue.record("a list whose revision is gone begins anew")
+      Issue.record("a list whose revision is compacted restarts")
       return
     }
     let page = try lastPage([Self.map(2, revision: 5)], at: 9)

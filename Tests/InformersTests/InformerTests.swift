@@ -107,7 +107,7 @@ private func page(
     _ = informer.startListing()
     _ = handle(page([value(1, mod: 3)], at: 40, more: true))
     guard case .list(let first) = handle(.rejected(.compacted)) else {
-      return #expect(Bool(false), "the list begins anew")
+      return #expect(Bool(false), "the list restarts")
     }
     #expect(first.revision == 0 && first.key == "/nodes/")
     #expect(handle(page([value(2, mod: 50)], at: 60)) == .listed([value(2, mod: 50)]))

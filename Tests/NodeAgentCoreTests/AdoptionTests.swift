@@ -110,7 +110,7 @@ import Testing
     harness.start()
     harness.advance(.seconds(60))
     #expect(try isReady(harness) == true)
-    #expect(harness.reportCount("u1") == reports, "nothing else was told meanwhile")
+    #expect(harness.reportCount("u1") == reports, "nothing else was reported meanwhile")
   }
 
   @Test func `a pod with envFrom variables is resized, and its variables are preserved`() throws {

@@ -165,7 +165,7 @@ import Testing
         if store.view[write.key] == nil {
           #expect(pod?.pod?.node != node, "a pod that is there was taken from its node")
         } else {
-          #expect(pod?.pod?.node == node, "a node was told of a pod that is not its own")
+          #expect(pod?.pod?.node == node, "a node received another node's pod")
         }
       case .object(let key):
         guard store.view[key] == nil, let pod = before[key], let node = pod.pod?.node,

@@ -111,7 +111,7 @@ extension World {
     var balancers: [String: JSONValue] = [:]
     var verbs: [String] = []
     /// The calls of killed leaders, which take effect at the last moment that the contract allows.
-    var late: [(due: Int64, errand: ExternalProgramCall)] = []
+    var late: [(due: Int64, call: ExternalProgramCall)] = []
 
     func perform(_ call: ExternalProgramCall) -> ExternalProgramCall.Outcome {
       verbs.append(call.arguments[0])
@@ -122,7 +122,7 @@ extension World {
     func pass(seconds: Int64, in world: inout World) {
       world.advanceTime(seconds: seconds)
       while let next = late.first, next.due <= world.now.milliseconds {
-        _ = perform(late.removeFirst().errand)
+        _ = perform(late.removeFirst().call)
       }
     }
   }

@@ -247,7 +247,7 @@ import Testing
       name: "one container", reported: [("a", crashLoop)],
       expected: [("a in pod p_default(uid-p)", [crashLoop])]),
     FailureCase(
-      name: "two that were not told of before", reported: [("a", crashLoop), ("b", crashLoop)],
+      name: "two that were not reported before", reported: [("a", crashLoop), ("b", crashLoop)],
       expected: [
         ("a in pod p_default(uid-p)", [crashLoop, "ContainerCreating"]),
         ("b in pod p_default(uid-p)", [crashLoop, crashLoop]),
@@ -273,7 +273,7 @@ import Testing
         ),
       ]),
     FailureCase(
-      name: "one that is told of already", before: ["a": crashLoop],
+      name: "one that was reported already", before: ["a": crashLoop],
       reported: [("a", crashLoop), ("b", crashLoop)],
       expected: [("b in pod p_default(uid-p)", [crashLoop, crashLoop])]),
     FailureCase(

@@ -28,7 +28,7 @@ import Testing
     try cluster.kill(killed)
     try cluster.start(killed)
     let origin = cluster.send(killed, .range, all)
-    #expect(try keys(cluster, origin) == nil, "no leader has told it how far the cluster is")
+    #expect(try keys(cluster, origin) == nil, "no leader has sent it the commit index")
     cluster.advance(until: { cluster.responses[origin]?.end == .ok }, "an answer")
     #expect(try keys(cluster, origin) == 40)
   }

@@ -73,14 +73,14 @@ final class RequestDispatcher {
   func listen(
     on address: SocketAddress, _ settings: ChannelSettings
   ) throws(Errno) -> SocketAddress {
-    guard let server else { preconditionFailure("the desk is closed") }
+    guard let server else { preconditionFailure("the handler is closed") }
     return try server.listen(on: address, settings: settings)
   }
 
   func accept(
     from socket: consuming Socket, at host: SocketHost, _ settings: ChannelSettings
   ) throws(Errno) {
-    guard let server else { preconditionFailure("the desk is closed") }
+    guard let server else { preconditionFailure("the handler is closed") }
     try server.accept(from: socket, at: host, settings: settings)
   }
 
@@ -236,7 +236,7 @@ extension RequestID {
   /// The ID is unique within a process: connection numbers increase, and a stream number is reused
   /// only after that stream ends.
   fileprivate init(_ stream: HTTPStreamID) {
-    precondition(stream.connection <= UInt64(UInt32.max), "2^32 connections in one life")
+    precondition(stream.connection <= UInt64(UInt32.max), "the connection numbers are exhausted")
     self.init(stream.connection << 32 | UInt64(stream.stream))
   }
 }

@@ -52,7 +52,7 @@ extension ShellResponse {
     case .called(let outcomes): outcomes
     case .failed(let text): [.failed(text)]
     case .verified, .signed, .metrics, .usage:
-      preconditionFailure("who asks for calls is told their outcomes")
+      preconditionFailure("a request for calls gets their outcomes")
     }
   }
 }

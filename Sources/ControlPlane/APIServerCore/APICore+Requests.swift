@@ -195,7 +195,7 @@ extension APICore {
       // Retrying a read is safe. The request's own timeout limits the retries.
       awaitingFreshness += ids.filter(isAwaitingResponse)
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      preconditionFailure("a range is answered by a range")
+      preconditionFailure("a Range request has a Range response")
     }
     requestStoreRevision()
   }
@@ -236,7 +236,7 @@ extension APICore {
       let text = "the store did not respond"
       handleReadFailure(id, text, APIStatus.timeout(text))
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      preconditionFailure("a range is answered by a range")
+      preconditionFailure("a Range request has a Range response")
     }
   }
 
@@ -326,7 +326,7 @@ extension APICore {
       let text = "the store did not respond; the write may or may not have been applied"
       respond(id, APIStatus.timeout(text).response)
     case .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      preconditionFailure("a Txn is answered by a Txn")
+      preconditionFailure("a Txn request has a Txn response")
     }
   }
 

@@ -136,7 +136,7 @@ enum RequestRouter {
         APIResponse(.ok, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body: page))
     case .failed(let text): throw .internalError(text)
     case .verified, .signed, .usage, .called:
-      preconditionFailure("who asks for figures is told figures")
+      preconditionFailure("a usage request has a usage response")
     }
   }
 

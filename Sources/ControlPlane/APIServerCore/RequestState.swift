@@ -111,7 +111,7 @@ extension RequestState {
   }
 }
 
-/// What a handler asks `APICore` to do next with a request.
+/// The next action that `APICore` takes for a request, as returned by a handler.
 public indirect enum HandlerAction: Sendable {
   case respond(APIResponse)
   /// Runs the handler again once `isFresh` is true.

@@ -268,7 +268,7 @@ extension ControlComponent {
   private func leaderFence(of index: Int) -> LeaderFence? {
     guard let election = runners[index].election else { return nil }
     guard let created = election.fence, let lease = session.id else {
-      preconditionFailure("who writes leads")
+      preconditionFailure("only the leader writes")
     }
     return LeaderFence(lease: lease, created: created)
   }

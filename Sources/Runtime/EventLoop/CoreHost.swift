@@ -78,7 +78,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
   @inlinable func processQueuedEvents() {
     isStepScheduled = false
     guard !events.isEmpty, let perform else {
-      return precondition(events.isEmpty, "nobody carries out what the core decides")
+      return precondition(events.isEmpty, "no handler is set for the core's effects")
     }
     // Swap the arrays out, so that events that an effect causes synchronously are queued for the
     // next call of `step`.

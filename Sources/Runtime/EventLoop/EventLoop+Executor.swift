@@ -85,7 +85,9 @@ public final class LoopBound<Value>: @unchecked Sendable {
         factory = nil
       }
       // Move the value out, so that a collection in it is mutated in place.
-      guard var current = stored.take() else { preconditionFailure("reached for while it changes") }
+      guard var current = stored.take() else {
+        preconditionFailure("accessed while it is being changed")
+      }
       defer { stored = current }
       yield &current
     }

@@ -135,7 +135,7 @@ final class DisasterRecoveryScenario {
       world.history.watches.allSatisfy(hasRecovered)
     }
     guard !allRecovered, world.violations.isEmpty else { return }
-    world.violations.append("a watcher does not begin anew after a \(kind)")
+    world.violations.append("a watcher does not restart after a \(kind)")
   }
 
   private func recordingErrorsAsViolations(_ body: () throws -> Void) {

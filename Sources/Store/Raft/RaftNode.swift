@@ -51,7 +51,7 @@ public struct RaftNode: Sendable {
     hardState = recovered.hardState
     state = .follower(FollowerState(leader: nil))
     commitIndex = max(recovered.snapshot.last.index, recovered.committed)
-    precondition(commitIndex <= log.last.index, "what is committed here is in the log")
+    precondition(commitIndex <= log.last.index, "committed entries are in the log")
     snapshot = recovered.snapshot
     random = PRNG(seed: configuration.seed)
     reportedRole = RoleChange(role: .follower, term: hardState.term, leader: nil)

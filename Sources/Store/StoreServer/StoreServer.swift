@@ -337,7 +337,7 @@ final class StoreServer: PeerTransportDelegate {
   /// Logs an automatic compaction in etcd's wording.
   private func logCompaction(to revision: Int64) {
     switch configuration.autoCompaction {
-    case .off: preconditionFailure("who keeps all history compacts none by itself")
+    case .off: preconditionFailure("unlimited history disables automatic compaction")
     case .periodic(let retention):
       logger.info(
         "starting auto periodic compaction",

@@ -65,7 +65,7 @@ extension StoreMember {
     do throws(KVError) {
       switch read.query {
       case .key, .range, .rangeStream, .lockQueue:
-        preconditionFailure("these are answered elsewhere")
+        preconditionFailure("these requests are handled elsewhere")
       case .transaction(let request):
         counters.readOnlyTransactions += 1
         try keySpace.writeReadOnlyTxnResponse(

@@ -33,7 +33,7 @@ extension Conformance {
           let watchedKeys = try await Self.awaitEvent(of: watch, by: writers)
           try await watch.kill()
           try Files.remove(watch.outputPath)
-          #expect(watchedKeys.isDisjoint(with: had), "old writes are told as new")
+          #expect(watchedKeys.isDisjoint(with: had), "old writes are reported as new")
           guard found.status == 0 else { continue }
           responses += 1
           let missing = had.subtracting(found.output.split(separator: "\n").map(String.init))

@@ -155,7 +155,7 @@ extension Conformance {
         func ids(_ list: String) -> [Substring] {
           list.split(separator: "\n").map { $0.prefix(12) }
         }
-        let members = try await eventually("all members have told their addresses") {
+        let members = try await eventually("all members have published their addresses") {
           let list = try await root.run(["member", "list"]).output
           return list.ranges(of: "https://").count == 6 ? list : nil
         }

@@ -123,7 +123,7 @@ extension JSONValue {
   /// Every object of a `ProjectTranslation` has an address.
   var objectReference: APIObjectReference {
     guard let address = APIObjectReference(of: self) else {
-      preconditionFailure("a nameless object")
+      preconditionFailure("the object has no name")
     }
     return address
   }

@@ -154,7 +154,7 @@ public struct SeriesStore: Core {
   private mutating func finishDiskWork(
     _ error: DiskError?, at now: Instant, into effects: inout [Effect]
   ) {
-    guard let work = running.take() else { preconditionFailure("only what was begun ends") }
+    guard let work = running.take() else { preconditionFailure("only a started operation ends") }
     switch (work, error) {
     case (.removal, nil), (.removal, .notFound): return
     case (.removal, let error?):

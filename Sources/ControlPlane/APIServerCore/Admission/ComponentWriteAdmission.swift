@@ -20,7 +20,7 @@ enum ComponentWriteAdmission {
   static func handleRequest(
     _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     let attributes = Authorization.attributes(of: exchange.info)
     guard user.isMaster || user.name == controllerManager || user.name == scheduler else {
       throw Authorization.forbidden(user, attributes)

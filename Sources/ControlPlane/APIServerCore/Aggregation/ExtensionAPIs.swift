@@ -27,7 +27,7 @@ struct ExtensionAPIs: Sendable {
 
   private static let kind: Kind = {
     guard let kind = Kind.storedKind(plural: "apiservices") else {
-      preconditionFailure("APIServices are kept")
+      preconditionFailure("APIService is a stored kind")
     }
     return kind
   }()

@@ -38,7 +38,7 @@ enum ExtensionProxy {
   /// read `_` as `-`.
   private static func forwardedHeaders(of exchange: RequestState) throws(APIStatus) -> HeaderFields
   {
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     var fields = HeaderFields(
       ProxyRequest.forwardedHeaders(of: exchange.request).filter { field in
         !Bytes(field.name.array.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 })

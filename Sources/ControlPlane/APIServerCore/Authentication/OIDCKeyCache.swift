@@ -117,7 +117,7 @@ struct OIDCKeyCache: Sendable {
       retryAfter = RetryPolicy.retryAfter(response.fields, now: WallTime(milliseconds: 0)) ?? .zero
     }
     switch state {
-    case .idle: preconditionFailure("nothing was asked")
+    case .idle: preconditionFailure("no request is pending")
     case .discovering(let since), .fetching(let since):
       do throws(Failure) {
         if let request = try redirectRequest(shellResponse) { return .send(request) }

@@ -52,7 +52,7 @@ enum TokenAuthentication {
       // Without verification keys, every token is rejected.
       case .verified, .failed: return .rejected()
       case .signed, .metrics, .usage, .called:
-        preconditionFailure("who asks about a token is told of it")
+        preconditionFailure("a token request has a token response")
       }
     }
     switch known {

@@ -10,7 +10,7 @@ enum Authorization {
   /// Marks the request as authorized, or throws 403.
   static func authorize(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
   {
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     let info = exchange.info
     if !user.isMaster, !openPaths.contains(info.target.path) {
       try requirePermission(

@@ -61,7 +61,7 @@ struct FairWorkScheduler: Sendable {
     let starts = levels.compactMap { $1.order.isEmpty ? nil : ($1.start, $0) }
     guard let (start, name) = starts.min(by: <), var level = levels.removeValue(forKey: name),
       let flow = level.order.popFirst(), let id = level.flows[flow]?.popFirst()
-    else { preconditionFailure("what is counted as waiting is in a flow") }
+    else { preconditionFailure("each waiting request is in a flow") }
     if level.flows[flow]?.isEmpty == true {
       level.flows[flow] = nil
     } else {

@@ -63,7 +63,7 @@ struct FlowControl: Sendable {
 
   mutating func apply(_ changes: [ObjectChange], in view: ClusterView) {
     guard let schemaKind = Self.schemaKind, let levelKind = Self.levelKind else {
-      preconditionFailure("the kinds of flow control are kept")
+      preconditionFailure("the flow control kinds are stored kinds")
     }
     let isAffected = changes.contains { change in
       let kind = (change.new ?? change.old)?.objectKey?.kind

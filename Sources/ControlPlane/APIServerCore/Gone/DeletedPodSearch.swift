@@ -61,7 +61,7 @@ enum DeletedPodSearch {
   private static func query(
     _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> DeletedPodQuery {
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     var query: DeletedPodQuery
     do {
       query = try DeletedPodQuery(namespace: requested.namespace, name: requested.name) {

@@ -153,7 +153,7 @@ extension JSONValue {
         parsing: json,
         options: JSONOptions(depthMax: .max, bytesMax: .max, duplicateMembers: .lastWins))
     } catch {
-      preconditionFailure("what was written here is no JSON: \(error)")
+      preconditionFailure("the written text is not JSON: \(error)")
     }
   }
 }

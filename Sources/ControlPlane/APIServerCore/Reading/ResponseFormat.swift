@@ -37,7 +37,7 @@ struct ResponseFormat: Hashable, Sendable {
     case none = "None"
   }
 
-  /// What a response contains, which determines the formats that are available for it.
+  /// The content of a response, which determines the formats that are available for it.
   enum ContentKind: Sendable {
     case object
     case list

@@ -18,7 +18,7 @@ enum ReviewHandler {
       return nil
     }
     guard exchange.info.verb == .create else { throw .methodNotAllowed }
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     // Choose the format first, so that no work is done for a response that the client cannot
     // accept.
     exchange.representation = try ResponseFormat(exchange, of: .document)
@@ -48,7 +48,7 @@ enum ReviewHandler {
     -> HandlerAction
   {
     guard let representation = exchange.representation else {
-      preconditionFailure("how it is shown is known before it is looked at")
+      preconditionFailure("the representation is set before it is read")
     }
     var object = object
     object.metadata.resourceVersion = ""

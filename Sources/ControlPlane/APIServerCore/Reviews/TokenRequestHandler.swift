@@ -154,7 +154,7 @@ enum TokenRequestHandler {
     case .signed(let signed): token = signed
     case .failed(let text): throw .internalError("failed to generate token: \(text)")
     case .verified, .metrics, .usage, .called:
-      preconditionFailure("who asks for a signature is told of one")
+      preconditionFailure("a signing request has a signing response")
     }
     var response = request
     response.metadata.name = requested.name

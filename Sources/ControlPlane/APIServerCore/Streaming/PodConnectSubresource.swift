@@ -57,7 +57,7 @@ enum PodConnectSubresource: String {
   private static func authorize(_ exchange: RequestState, _ serving: ServerContext)
     throws(APIStatus)
   {
-    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard let user = exchange.user else { preconditionFailure("the request is authenticated") }
     guard !user.isMaster else { return }
     let target = Authorization.attributes(of: exchange.info).target
     try Authorization.requirePermission(

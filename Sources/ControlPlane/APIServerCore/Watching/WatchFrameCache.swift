@@ -126,7 +126,7 @@ struct WatchEncoding: Hashable, Sendable {
     case .protobuf:
       object.write(into: &buffer)
       guard let object = ResponseFormat.encodeProtobuf(buffer.take()) else {
-        preconditionFailure("what is written here has a protobuf form")
+        preconditionFailure("the value has a protobuf form")
       }
       return Self.encodeProtobufFrame(type, object)
     }
@@ -189,7 +189,7 @@ struct WatchFrameCache: Sendable {
 
   subscript(styleID: Int) -> WatchEncoding {
     guard let style = encodings[styleID]?.style else {
-      preconditionFailure("a watch holds its style")
+      preconditionFailure("a watch retains its encoding")
     }
     return style
   }

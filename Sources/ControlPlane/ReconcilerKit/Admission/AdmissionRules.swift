@@ -94,7 +94,9 @@ extension Kind {
     "validatingadmissionpolicybindings")
 
   private static func admissionKind(_ plural: String) -> Kind {
-    guard let kind = storedKind(plural: plural) else { preconditionFailure("\(plural) are kept") }
+    guard let kind = storedKind(plural: plural) else {
+      preconditionFailure("\(plural) is not a stored kind")
+    }
     return kind
   }
 }

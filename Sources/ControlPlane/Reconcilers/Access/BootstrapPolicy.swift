@@ -71,7 +71,7 @@ public struct BootstrapPolicy: Sendable {
 
   private static func parseBinding(_ tokens: [String]) -> JSONObject {
     guard let to = tokens.firstIndex(of: "to") else {
-      preconditionFailure("a binding is to somebody")
+      preconditionFailure("a binding has a subject")
     }
     let role = optionValue("of", of: tokens) ?? tokens[1]
     let kind: Kind = optionValue("in", of: tokens) == nil ? .clusterRole : .role

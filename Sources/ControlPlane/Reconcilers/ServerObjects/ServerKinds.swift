@@ -8,7 +8,9 @@ extension Kind {
   static let priorityLevel = builtIn(name: "prioritylevelconfigurations")
 
   private static func builtIn(name: String) -> Kind {
-    guard let kind = storedKind(plural: name) else { preconditionFailure("no \(name) are kept") }
+    guard let kind = storedKind(plural: name) else {
+      preconditionFailure("\(name) is not a stored kind")
+    }
     return kind
   }
 }

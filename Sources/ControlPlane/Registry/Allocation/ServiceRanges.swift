@@ -128,7 +128,7 @@ extension IPAddress {
 extension Kind {
   public static let serviceCIDR: Kind = {
     guard let kind = storedKind(plural: "servicecidrs") else {
-      preconditionFailure("the kind is kept")
+      preconditionFailure("the kind is a stored kind")
     }
     return kind
   }()

@@ -206,7 +206,7 @@ public final class PodSupervisor {
 
   private func spawnContainer(_ spec: ContainerSpec, number: Int) {
     guard let desiredState = host.core.desiredState else {
-      preconditionFailure("a spawn follows orders")
+      preconditionFailure("a spawn requires a desired state")
     }
     let pod = PodStateSnapshot(desiredState: desiredState, observedState: host.core.observedState)
     do throws(HostOperationError) {

@@ -133,7 +133,7 @@ public struct EventRecorder: Core {
 
   /// Handles the response to the call in progress, and returns the delay before the next one.
   private mutating func handleResponse(_ status: Int?) -> Duration {
-    guard case .sending(let podEvent) = state else { preconditionFailure("an answer has a call") }
+    guard case .sending(let podEvent) = state else { preconditionFailure("a response has a call") }
     let wasStored = series[podEvent]?.isStored == true
     switch status ?? 503 {
     case 200..<300: series[podEvent]?.isStored = true

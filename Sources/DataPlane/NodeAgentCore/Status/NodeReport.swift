@@ -277,7 +277,7 @@ public struct HostInfo: Hashable, Sendable {
   /// The firmware's ID of the machine; empty if unknown.
   public var systemUUID = ""
 
-  /// As in the API server's `/version`: the Kubernetes version, with Keelson's as build metadata.
+  /// The Kubernetes version with Keelson's as build metadata, as in the API server's `/version`.
   public static let kubeletVersion = KubernetesVersion.full
 
   public init(hostName: String, processors: Int, memoryKibibytes: Int64) {

@@ -21,7 +21,7 @@ struct NFTSetContents: Sendable {
   private mutating func adjustReferenceCount(_ delta: Int, _ element: NFTElement, in set: NFTSet) {
     let old = counts[set.name]?[element] ?? 0
     let new = old + delta
-    precondition(new >= 0, "only what was counted in is counted out")
+    precondition(new >= 0, "the count does not become negative")
     counts[set.name, default: [:]][element] = new == 0 ? nil : new
     if counts[set.name]?.isEmpty == true { counts[set.name] = nil }
     if old == 0 || new == 0 { touched[set.name, default: []].append((element, old > 0)) }

@@ -61,7 +61,7 @@ public struct FieldSet: Hashable, Sendable {
 
   /// Creates a set with one path, which must not be empty.
   public init(path: [PathElement]) {
-    precondition(!path.isEmpty, "a path leads somewhere")
+    precondition(!path.isEmpty, "the path is not empty")
     var set = FieldSet()
     for (index, element) in path.enumerated().reversed() {
       set = FieldSet([Node(element, isMember: index == path.count - 1, children: set)])

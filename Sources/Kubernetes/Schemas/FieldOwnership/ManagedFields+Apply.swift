@@ -21,7 +21,7 @@ extension ManagedFields {
     _ configuration: JSONObject, to live: JSONObject?, of kind: Kind, by manager: FieldManager,
     force: Bool = false, at now: WallTime
   ) throws(ApplyFailure) -> JSONObject {
-    precondition(manager.operation == .apply, "an applier applies")
+    precondition(manager.operation == .apply, "the manager's operation is Apply")
     let operation = try ApplyOperation(configuration, live, kind, manager, now)
     do throws(ApplyFailure) { return try operation.mergedObject(force: force) } catch {
       guard case .conflicts(let conflicts) = error else { throw error }

@@ -97,7 +97,7 @@ public struct ObjectTable: Sendable {
       case .number(let number): number.text
       case .bool(let flag): flag ? "true" : "false"
       case .null: CellPlaceholder.none
-      case .array, .object: preconditionFailure("a cell is no list and no object")
+      case .array, .object: preconditionFailure("a cell is a scalar")
       }
     }
   }

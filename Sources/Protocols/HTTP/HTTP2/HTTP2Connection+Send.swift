@@ -121,7 +121,7 @@ extension HTTP2Connection {
 
   private func checkSendable(_ slot: Int) {
     precondition(streams[slot].hasSentHeaders, "headers come before a body")
-    precondition(!streams[slot].isEnded, "nothing is sent behind the end of a stream")
+    precondition(!streams[slot].isEnded, "nothing is sent after the end of a stream")
   }
 
   /// Whether data can bypass the queues. Small responses may, unless other streams are waiting.

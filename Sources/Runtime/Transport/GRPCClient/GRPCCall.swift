@@ -73,7 +73,7 @@ public final class GRPCCall {
   /// Sends a message; ignored once the call has ended.
   public func send(_ message: Bytes) {
     loop.preconditionOnLoop()
-    precondition(!isHalfClosed, "nothing is sent behind the end")
+    precondition(!isHalfClosed, "nothing is sent after the end")
     guard !isEnded else { return }
     if let stream, let connection {
       connection.http2.sendMessage(stream: stream, message)

@@ -58,7 +58,7 @@ public struct IncrementalHash {
 
   /// Writes the HashKVResponse or HashResponse. Hashing must be finished.
   public func writeResponse(header: ResponseHeader, into buffer: inout ByteBuffer) {
-    precondition(isFinished, "a hash is told once it is whole")
+    precondition(isFinished, "the hash is read only when it is complete")
     var writer = ResponseWriter(header)
     writer.writeHeader(revision)
     if let nonKeyState {

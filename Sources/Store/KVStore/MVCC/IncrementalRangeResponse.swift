@@ -47,7 +47,7 @@ public struct IncrementalRangeResponse {
   /// Writes the next part of the message: as many complete keys as fit into `bytesMax`, but at
   /// least one.
   public mutating func writeNextPart(bytesMax: Int = .max, into buffer: inout ByteBuffer) {
-    precondition(!isWritten, "an answer ends once")
+    precondition(!isWritten, "a response ends once")
     buffer.reserve(min(bytesMax, byteCount))
     let start = buffer.count
     if !isStarted { buffer.write(head) }

@@ -188,7 +188,7 @@ struct WatcherRegistry {
       if singleKeyWatchers[range.start]?.isEmpty == true { singleKeyWatchers[range.start] = nil }
     } else {
       let removed = ranges.remove(range.start, range.end, slot)
-      precondition(removed, "a synced watcher stands in the tree")
+      precondition(removed, "a synced watcher is in the tree")
     }
   }
 

@@ -17,12 +17,12 @@ enum TestRestoreProcess {
     "/proc/self/fd/3", "/proc/self/fd/4", "/proc/self/fd/5"
   )
   /// The shell script that mounts the tmpfs and raises the OOM score. If memory runs out, the
-  /// kernel must kill the rehearsal instead of a running cluster.
+  /// kernel must kill the test restore instead of a running cluster.
   private static let script =
     "mount -n -t tmpfs -o mode=700,size=100% rehearsal /dev/shm; "
     + #"echo 1000 > /proc/self/oom_score_adj; exec "$@""#
 
-  /// Blocks until the rehearsal has ended.
+  /// Blocks until the test restore has ended.
   static func run(_ source: UnverifiedBackupFile, printsSteps: Bool) throws -> TestRestoreResult {
     guard let unshare = Process.findExecutable("unshare", path: SubprocessResult.searchPath) else {
       return TestRestoreResult(.skipped, "unshare was not found; install the util-linux package")

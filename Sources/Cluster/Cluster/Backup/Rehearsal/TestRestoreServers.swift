@@ -14,7 +14,7 @@ final class TestRestoreServers {
 
   private var directory: ClusterDirectory { testRestore.directory }
 
-  init(_ rehearsal: TestRestore, source: ClusterPlan) {
+  init(_ testRestore: TestRestore, source: ClusterPlan) {
     var plan = source
     if var membership = source.membership {
       let old = membership.host
@@ -35,8 +35,8 @@ final class TestRestoreServers {
       $0.hasPrefix(bytes: "--audit-log-path=") ? "--audit-log-path=/dev/null" : $0
     }
     // A real restore asks the user for missing configuration files, so test without the flags.
-    if !rehearsal.archive.missingFlagFiles(of: plan).isEmpty { plan.apiServerFlags = [] }
-    (self.plan, self.testRestore) = (plan, rehearsal)
+    if !testRestore.archive.missingFlagFiles(of: plan).isEmpty { plan.apiServerFlags = [] }
+    (self.plan, self.testRestore) = (plan, testRestore)
   }
 
   func start() async throws {

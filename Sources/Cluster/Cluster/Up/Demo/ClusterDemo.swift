@@ -113,7 +113,7 @@ struct ClusterDemo {
     let startTime = Machine.now()
     var reader = ManifestReader()
     reader.readManifests(Bytes(manifest.text), file: "demo.yaml")
-    precondition(reader.problems.isEmpty, "the demo's own manifest is good")
+    precondition(reader.problems.isEmpty, "the demo's manifest is valid")
     try await ManifestApplier(access: access).run(reader.manifests) { manifest, outcome in
       steps.printStep("apply", "\(manifest.kind.printedName)/\(manifest.name) \(outcome.rawValue)")
     }

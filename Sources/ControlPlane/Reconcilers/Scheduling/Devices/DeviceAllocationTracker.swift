@@ -5,7 +5,7 @@ import ReconcilerKit
 ///
 /// A transaction writes only one claim, so a pod takes three scheduling rounds: its claims get the
 /// finalizer, then are allocated and reserved, and then it is bound. Each round selects a node
-/// anew.
+/// again.
 struct DeviceAllocationTracker {
   private let view: ClusterView
   private let inventory: DeviceInventory

@@ -34,7 +34,7 @@ public enum WorkloadSimulation {
     scenario name: String, seed: UInt64, options: ControlPlaneSimulation.Options = .init()
   ) -> ControlPlaneSimulation.Report {
     guard let type = scenarios.first(where: { $0.name == name }) else {
-      preconditionFailure("there is no story \(name)")
+      preconditionFailure("there is no scenario \(name)")
     }
     return ControlPlaneSimulation.run(seed: seed, options: options) { random, plan in
       // Containers exit only as the scenario specifies, so every run must converge.
@@ -56,7 +56,7 @@ private struct WorkloadClusterScenario: ClusterScenario {
   private static let basicKinds: [Kind] = [.event, .lease, .namespace, .node, .pod]
 
   init(_ scenario: any WorkloadScenario) {
-    precondition(!scenario.milestones.isEmpty, "a story proves that something happened")
+    precondition(!scenario.milestones.isEmpty, "a scenario requires a recorded event")
     self.scenario = scenario
     let own = scenario.reconcilers
     let watched = Set(own.flatMap(\.collections))
