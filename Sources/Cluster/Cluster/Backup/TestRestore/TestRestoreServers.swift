@@ -29,7 +29,7 @@ final class TestRestoreServers {
     // is repeated, its last value applies.
     for file in FlagReferencedFile.all(of: plan)
     where plan.apiServerFlags.contains("--\(file.flag)=\(file.path)") {
-      plan.apiServerFlags.append("--\(file.flag)=\(rehearsal.directory.path)/\(file.entry)")
+      plan.apiServerFlags.append("--\(file.flag)=\(testRestore.directory.path)/\(file.entry)")
     }
     plan.apiServerFlags = plan.apiServerFlags.map {
       $0.hasPrefix(bytes: "--audit-log-path=") ? "--audit-log-path=/dev/null" : $0
