@@ -33,8 +33,7 @@ import Testing
   }
 
   @Test
-  mutating func
-    `a mirror pod shows its static pod's status, is never run, and is recreated if deleted`()
+  mutating func `a mirror pod shows its static pod's status, never runs, and is recreated`()
     throws
   {
     report("static-a-1")

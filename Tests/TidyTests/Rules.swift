@@ -209,9 +209,7 @@ enum Rules {
         let end = code[(number + 1)...].firstIndex(where: { $0 == indent + "}" }),
         !code[number].hasSuffix("}")
       else { continue }
-      let name =
-        isFunction
-        ? tokens[tokens.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
+      let name = isFunction ? tokens.drop { $0 != "func" }.dropFirst().first ?? "func" : "init"
       // A declaration without a body, as in a protocol, ends before any brace opens.
       let signatureEnd = code[number...end].firstIndex {
         $0.hasSuffix("{") || $0.contains("{ ")

@@ -41,9 +41,7 @@ private func later(_ seconds: Int64) -> WallTime {
   }
 
   @Test
-  mutating func
-    `a restore stops the cluster only after confirmation and after preparing the new store`() throws
-  {
+  mutating func `a restore asks and prepares the new store before it stops the cluster`() throws {
     observed.existingCluster = "a"
     #expect(
       try RestorePlan.steps(for: observed).starts(with: [.confirm, .prepareStore, .stopCluster]))

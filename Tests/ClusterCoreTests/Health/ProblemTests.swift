@@ -18,11 +18,9 @@ import Testing
   }
 
   @Test(arguments: OperationalProblem.Kind.allCases)
-  mutating func
-    `every kind of problem survives a JSON round trip and is reported as needing action`(
-      kind: OperationalProblem.Kind
-    ) throws
-  {
+  mutating func `every kind of problem survives a JSON round trip and needs action`(
+    kind: OperationalProblem.Kind
+  ) throws {
     report(kind, about: "c1", on: 3)
     let sent = try #require(snapshot.hosts[3].report)
     #expect(HostHealth(sent.json) == sent && ClusterHealth(snapshot).needsAction)
@@ -46,9 +44,7 @@ import Testing
   }
 
   @Test
-  mutating func
-    `no network fault is reported for a host that is off, starting or has no test pods`()
-  {
+  mutating func `a host that is off, starting or without test pods has no network fault`() {
     for name in ["c2", "c3", "n1"] { report(.peerNetwork, about: name, on: 0) }
     snapshot.edit(1) { $0.hasTestPods = false }
     snapshot.edit(2) { $0.uptimeSeconds = 3 }

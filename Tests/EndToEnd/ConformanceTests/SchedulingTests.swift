@@ -46,8 +46,7 @@ extension Conformance {
     }
 
     @Test
-    func
-      `a pod preempts once the disruption budget allows it, and keelson why explains each stage`()
+    func `a pod preempts once the disruption budget allows, and keelson why explains it`()
       async throws
     {
       try await UpCluster.with { cluster in

@@ -11,9 +11,7 @@ import Testing
   private var rig = MasterRig(failoverSeconds: 60)
 
   @Test
-  mutating func
-    `ACCEPT keeps the offer's placeholder pod and responds only once the task's pod exists`()
-  {
+  mutating func `ACCEPT keeps the placeholder pod, and responds once the task's pod exists`() {
     rig.call("ACCEPT", rig.acceptBody)
     let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])

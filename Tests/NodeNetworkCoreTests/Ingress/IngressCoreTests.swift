@@ -64,9 +64,7 @@ import Testing
   }
 
   @Test
-  mutating func
-    `without an Ingress, no endpoints are written and changes are confirmed immediately`()
-  {
+  mutating func `without an Ingress, changes are confirmed and no endpoints are written`() {
     #expect(step(batch(at: 1)).endpoints == nil)
     #expect(list(hasIngress: false).endpoints == [])
     #expect(step(served).write == nil)

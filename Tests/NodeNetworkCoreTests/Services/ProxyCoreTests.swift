@@ -160,9 +160,7 @@ import Testing
   }
 
   @Test
-  mutating func
-    `the drift check includes pending changes, and the proxy wakes when a drain is due`()
-  {
+  mutating func `the drift check includes pending changes, and a due drain wakes the proxy`() {
     #expect(start().delay == .seconds(10))
     step(batch(3, at: 2), after: .seconds(10))
     #expect(step(done).update?.services == .check([frontend: row(3)]))

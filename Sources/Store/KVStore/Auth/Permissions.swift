@@ -76,7 +76,7 @@ struct Permissions {
 
   /// The keys whose existence permits reading exactly this key.
   func grantKeys(for key: Bytes) -> [Bytes] {
-    key.hasPrefix("/") ? grants.map { Bytes(joining: [$0, key]) } : []
+    key.first == UInt8(ascii: "/") ? grants.map { Bytes(joining: [$0, key]) } : []
   }
 }
 
