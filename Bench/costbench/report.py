@@ -66,6 +66,6 @@ def growth(keelson: Results, small: int, large: int) -> dict[str, Figure]:
         for title, before, after in [("CPU", low.cpu_ms_per_item, high.cpu_ms_per_item),
                                      ("memory", low.kib_per_item, high.kib_per_item)]:
             figures[f"{title} growth of {name} from {small} to {large}"] = Figure(after / before, CPU_TOLERANCE)
-            cells.append(f"{after:.1f} / {before:.1f} ({after / before:.2f})")
+            cells.append(f"{after:.2f} / {before:.2f} ({after / before:.2f})")
         print_row(name, *cells)
     return figures
