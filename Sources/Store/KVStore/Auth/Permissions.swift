@@ -76,7 +76,7 @@ struct Permissions {
 
   /// The keys whose existence permits reading exactly this key.
   func grantKeys(for key: Bytes) -> [Bytes] {
-    key.first == UInt8(ascii: "/") ? grants.map { Bytes(joining: [$0, key]) } : []
+    key.hasPrefix(Bytes("/")) ? grants.map { Bytes(joining: [$0, key]) } : []
   }
 }
 
