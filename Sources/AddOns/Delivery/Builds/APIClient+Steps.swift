@@ -4,8 +4,8 @@ public import KubeClient
 public import KubeClientCore
 
 extension APIClient {
-  /// Reports the log of a `BuildStepJob` line by line, and any reason why it is waiting, until the Job
-  /// finishes.
+  /// Reports the log of a `BuildStepJob` line by line, and any reason why it is waiting, until the
+  /// Job finishes.
   ///
   /// `prepare` is called with the pod's path and a container's name before that container's log is
   /// read. Returns nil if the Job was deleted.

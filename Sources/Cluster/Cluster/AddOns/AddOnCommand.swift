@@ -23,7 +23,7 @@ extension Command {
     var listing = AddOnListing()
     for addOn in named.isEmpty ? AddOn.all : named {
       let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
-      let session = try AddOnManager(host, timeout: .zero, loop: loop)
+      let session = try AddOnInstaller(host, timeout: .zero, loop: loop)
       let record = try await session.objects.readRecord()
       var problem: String?
       if let record, record.state == .enabled {
@@ -72,7 +72,7 @@ extension Command {
 
   private static func changeAddOn(
     _ flags: FlagSet, _ arguments: [String],
-    _ change: @escaping @Sendable (AddOnManager, FlagValues) async throws -> Void
+    _ change: @escaping @Sendable (AddOnInstaller, FlagValues) async throws -> Void
   ) -> Int32 {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard values.operands.count == 1 else {
@@ -86,7 +86,7 @@ extension Command {
       }
       let host = AddOnHostFiles(
         addOn: try .named(values.operands[0]), plan: plan, directory: directory)
-      try await change(try AddOnManager(host, timeout: timeout, loop: loop), values)
+      try await change(try AddOnInstaller(host, timeout: timeout, loop: loop), values)
       return 0
     }
   }

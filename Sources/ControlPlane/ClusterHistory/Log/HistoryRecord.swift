@@ -31,8 +31,8 @@ struct HistoryRecord: Equatable, Sendable {
   /// The encrypted value; empty for a removal.
   var body = Bytes()
 
-  /// The origin of a version that differs from the previous one only in its `UndoStatusFields` or its
-  /// field managers. It is also marked as observed, so that earlier releases do not list it.
+  /// The origin of a version that differs from the previous one only in its `UndoStatusFields` or
+  /// its field managers. It is also marked as observed, so that earlier releases do not list it.
   static let statusOrigin = WriteOrigin(storeUser: Bytes(), client: "controller/status")
 
   private static let observedBit: UInt8 = 0x80

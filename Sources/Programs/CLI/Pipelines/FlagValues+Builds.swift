@@ -39,7 +39,7 @@ extension FlagValues {
       guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }
       let host = AddOnHostFiles(
         addOn: .pipelines, plan: try .readExisting(in: directory), directory: directory)
-      try await AddOnManager(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
+      try await AddOnInstaller(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
     }
   }
 }

@@ -32,8 +32,8 @@ enum BackupSchema {
 
   /// The keys in the `keelson` bucket. `roles` holds the revision of the certificate roles (varint)
   /// and their document. `time` holds the cluster time in milliseconds (varint). Keys that start
-  /// with `revisionAuthorsPrefix` hold a sequence of records: revision, wall-clock milliseconds (both
-  /// varints) and length-prefixed user name.
+  /// with `revisionAuthorsPrefix` hold a sequence of records: revision, wall-clock milliseconds
+  /// (both varints) and length-prefixed user name.
   static let roles: Bytes = "roles"
   static let time: Bytes = "time"
   static let revisionAuthorsPrefix: Bytes = "writers"

@@ -5,7 +5,8 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// Adds this host's store member and control plane to a multi-host cluster, as `HostStartPlan` decides.
+/// Adds this host's store member and control plane to a multi-host cluster, as `HostStartPlan`
+/// decides.
 struct HostJoin {
   let plan: ClusterPlan
   let directory: ClusterDirectory

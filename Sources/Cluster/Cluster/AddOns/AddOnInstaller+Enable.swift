@@ -5,13 +5,13 @@ import KubeClient
 import KubeClientCore
 import Linux
 
-extension AddOnManager {
+extension AddOnInstaller {
   /// Installs or updates the add-on with the given settings, and waits until it is healthy. Safe to
   /// interrupt and repeat.
   public func enable(assigning assignments: [String]) async throws {
     let programs = try host.programsToPack()
     _ = try addOn.userSettings(after: assignments, earlier: [:])
-    for other in try addOn.prerequisites.map(makeManager) where try await !other.isEnabled() {
+    for other in try addOn.prerequisites.map(makeInstaller) where try await !other.isEnabled() {
       try await other.enable(assigning: [])
     }
     let lock = try await acquireLock()

@@ -4,7 +4,7 @@ import EventLoop
 import KubeClientCore
 import Linux
 
-extension AddOnManager {
+extension AddOnInstaller {
   /// Removes everything that the add-on created, except objects that contain a user's objects. Its
   /// data is retained unless `purges` is set. Safe to interrupt and repeat.
   func disable(purges: Bool) async throws {
@@ -45,7 +45,7 @@ extension AddOnManager {
 
   private func requireNoDependents() async throws {
     for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
-      guard try await makeManager(for: other).isEnabled() else { continue }
+      guard try await makeInstaller(for: other).isEnabled() else { continue }
       throw CommandError(
         "cannot disable the add-on \(addOn.name): the add-on \(other.name) depends on it",
         advice: "run 'keelson addon disable \(other.name)' first")

@@ -10,7 +10,7 @@ import KubeClientCore
 import Linux
 import Transport
 
-extension AddOnManager {
+extension AddOnInstaller {
   /// Returns the current problem of an enabled add-on, or nil if it is healthy.
   func healthProblem(of record: AddOnRecord) async throws -> String? {
     for address in record.objects {

@@ -7,7 +7,7 @@ import KubeClient
 import Linux
 
 /// Manages one add-on's files on this host and its objects in the cluster, for `keelson addon`.
-public struct AddOnManager {
+public struct AddOnInstaller {
   let host: AddOnHostFiles
   let objects: AddOnObjectClient
   let loop: EventLoop
@@ -33,9 +33,9 @@ public struct AddOnManager {
     self.loop = loop
   }
 
-  func makeManager(for other: AddOn) throws -> AddOnManager {
+  func makeInstaller(for other: AddOn) throws -> AddOnInstaller {
     let host = AddOnHostFiles(addOn: other, plan: plan, directory: directory)
-    return try AddOnManager(host, timeout: objects.timeLeft, loop: loop)
+    return try AddOnInstaller(host, timeout: objects.timeLeft, loop: loop)
   }
 
   func isEnabled() async throws -> Bool { try await objects.readRecord()?.state == .enabled }
