@@ -151,24 +151,34 @@ extension Bytes: Comparable {
   /// Returns the offset of the first differing byte within the shorter length, or nil.
   @inlinable
   func firstDifference(from other: Bytes) -> Int? {
-    let shared = min(count, other.count)
-    // Safety: every load ends at or before `shared`.
-    return unsafe withUnsafeBytes { own in
-      unsafe other.withUnsafeBytes { others in
-        var offset = 0
-        while offset + 8 <= shared {
-          let ownWord = unsafe own.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-          let otherWord = unsafe others.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-          if ownWord != otherWord { break }
-          offset += 8
-        }
-        while offset < shared {
-          if unsafe own[offset] != others[offset] { return offset }
-          offset += 1
-        }
-        return nil
-      }
+    // Safety: the buffers do not leave the closures.
+    unsafe withUnsafeBytes { own in
+      unsafe other.withUnsafeBytes { unsafe own.firstDifference(from: $0) }
     }
+  }
+}
+
+extension UnsafeRawBufferPointer {
+  /// Returns the offset of the first differing byte within the shorter length, or nil.
+  @inlinable
+  func firstDifference(from other: UnsafeRawBufferPointer) -> Int? {
+    // A cached value is often compared with the bytes whose storage it shares.
+    if unsafe baseAddress == other.baseAddress { return nil }
+    let shared = Swift.min(count, other.count)
+    var offset = 0
+    // Safety: every load ends at or before `shared`.
+    while offset &+ 8 <= shared {
+      let difference =
+        unsafe loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+        ^ other.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+      if difference != 0 { return offset &+ difference.littleEndian.trailingZeroBitCount / 8 }
+      offset &+= 8
+    }
+    while offset < shared {
+      if unsafe self[offset] != other[offset] { return offset }
+      offset += 1
+    }
+    return nil
   }
 }
 

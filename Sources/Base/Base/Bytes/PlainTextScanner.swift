@@ -6,21 +6,18 @@ extension [UInt8] {
   /// eight bytes at a time.
   @inlinable
   public func endOfUnescapedASCII(from start: Int) -> Int {
-    // Safety: every load ends at or before the borrowed bytes' end.
-    unsafe withUnsafeBytes { text in
-      var offset = start
-      while offset + 8 <= text.count {
-        let word = unsafe text.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-        let ends = PlainTextScanner.specialByteMask(in: UInt64(littleEndian: word))
-        if ends != 0 { return offset + ends.trailingZeroBitCount / 8 }
-        offset += 8
-      }
-      while offset < text.count,
-        unsafe PlainTextScanner.specialByteMask(in: UInt64(text[offset])) & 0x80 == 0
-      {
-        offset += 1
-      }
-      return offset
+    precondition(start >= 0, "offsets count from 0")
+    // Safety: the buffer does not leave the closure.
+    return unsafe withUnsafeBytes { unsafe $0.endOfUnescapedASCII(from: start) }
+  }
+
+  /// The eight bytes from `offset` on, as a little-endian integer.
+  @inlinable
+  public func word(at offset: Int) -> UInt64 {
+    precondition(offset >= 0 && offset <= count - 8, "offset out of range")
+    // Safety: the offset was checked.
+    return unsafe withUnsafeBytes {
+      UInt64(littleEndian: unsafe $0.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
   }
 
@@ -32,6 +29,26 @@ extension [UInt8] {
       // Non-ASCII bytes usually occur in runs.
       repeat { offset += 1 } while offset < count && self[offset] >= 0x80
       offset = endOfUnescapedASCII(from: offset)
+    }
+    return offset
+  }
+}
+
+extension UnsafeRawBufferPointer {
+  @inlinable
+  func endOfUnescapedASCII(from start: Int) -> Int {
+    var offset = start
+    // Safety: every load ends at or before the end of the buffer.
+    while offset <= count &- 8 {
+      let word = unsafe loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+      let ends = PlainTextScanner.specialByteMask(in: UInt64(littleEndian: word))
+      if ends != 0 { return offset &+ ends.trailingZeroBitCount / 8 }
+      offset &+= 8
+    }
+    while offset < count,
+      unsafe PlainTextScanner.specialByteMask(in: UInt64(self[offset])) & 0x80 == 0
+    {
+      offset += 1
     }
     return offset
   }

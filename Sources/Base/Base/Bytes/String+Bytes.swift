@@ -105,9 +105,8 @@ public struct ByteComparedString: Hashable, Comparable, ExpressibleByStringLiter
   public func hash(into hasher: inout Hasher) {
     // Hash the bytes. `String` gives canonically equivalent strings the same hash, which would let
     // a client create any number of collisions.
-    var contiguous = string
     // Safety: the buffer does not leave the closure.
-    contiguous.withUTF8 { unsafe hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+    unsafe string.utf8.span.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
     hasher.combine(UInt8.max)
   }
 }

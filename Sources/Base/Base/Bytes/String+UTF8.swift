@@ -12,6 +12,30 @@ extension String {
     }
   }
 
+  /// Decodes a range of the bytes, with U+FFFD in place of invalid UTF-8. In contrast to a slice,
+  /// it does not retain the array.
+  @inlinable
+  public init(decoding bytes: [UInt8], in range: Range<Int>) {
+    precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "range out of bounds")
+    // Safety: the range was checked, and the string copies the bytes.
+    self = unsafe bytes.withUnsafeBufferPointer {
+      unsafe String(decoding: UnsafeBufferPointer(rebasing: $0[range]), as: UTF8.self)
+    }
+  }
+
+  /// Whether the string's UTF-8 is the same as a range of the bytes.
+  @inlinable
+  public func hasSameBytes(of bytes: [UInt8], in range: Range<Int>) -> Bool {
+    precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "range out of bounds")
+    guard utf8.count == range.count else { return false }
+    // Safety: the range was checked, and the buffers do not leave the closures.
+    return unsafe utf8.span.withUnsafeBytes { own in
+      unsafe bytes.withUnsafeBytes {
+        unsafe own.firstDifference(from: UnsafeRawBufferPointer(rebasing: $0[range])) == nil
+      }
+    }
+  }
+
   /// Whether both strings have the same UTF-8 bytes. In contrast, `==` treats canonically
   /// equivalent strings as equal, such as composed and decomposed accents.
   @inlinable public func hasSameBytes(of other: String) -> Bool {
@@ -30,22 +54,13 @@ extension String {
   /// equal to or sorts after that of the other.
   @inline(never)
   public func compareBytes(to other: String) -> Int {
-    var (left, right) = (self, other)
-    // Safety: every load ends at or before `shared`, and the buffers do not leave the closures.
-    return left.withUTF8 { left in
-      right.withUTF8 { right in
-        let (own, others) = (UnsafeRawBufferPointer(left), UnsafeRawBufferPointer(right))
-        let shared = min(own.count, others.count)
-        var offset = 0
-        while offset + 8 <= shared,
-          unsafe own.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-            == others.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-        {
-          offset += 8
+    // Safety: the offset is within both buffers, which do not leave the closures.
+    unsafe utf8.span.withUnsafeBytes { own in
+      unsafe other.utf8.span.withUnsafeBytes { others in
+        guard let offset = unsafe own.firstDifference(from: others) else {
+          return own.count - others.count
         }
-        while offset < shared, unsafe own[offset] == others[offset] { offset += 1 }
-        return offset < shared
-          ? unsafe Int(own[offset]) - Int(others[offset]) : own.count - others.count
+        return unsafe Int(own[offset]) - Int(others[offset])
       }
     }
   }
