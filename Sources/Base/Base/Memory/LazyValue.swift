@@ -4,19 +4,41 @@ public import Synchronization
 ///
 /// It takes no lock, and allocates nothing before its first use. If threads race, each computes the
 /// value and one result is kept.
-public struct LazyValue<Value: Sendable>: ~Copyable, Sendable {
-  @usableFromInline final class Box: Sendable {
-    @usableFromInline let value: Value
+@safe public struct LazyValue<Value: Sendable>: ~Copyable, @unchecked Sendable {
+  // A pointer, because each read through a class reference would retain and release it.
+  // Safety: the value is initialized before its address is published, never changes afterwards, and
+  // is freed only by `deinit`.
+  @usableFromInline let address: Atomic<UnsafeMutablePointer<Value>?>
 
-    @inlinable init(_ value: Value) { self.value = value }
+  @inlinable public init() { unsafe address = Atomic(nil) }
+
+  @inlinable deinit {
+    unsafe address.load(ordering: .acquiring)?.deinitialize(count: 1).deallocate()
   }
 
-  @usableFromInline let reference: AtomicLazyReference<Box>
-
-  @inlinable public init() { reference = AtomicLazyReference() }
+  @inlinable public var isComputed: Bool { unsafe address.load(ordering: .relaxed) != nil }
 
   @inlinable public func value(_ compute: () -> Value) -> Value {
-    (reference.load() ?? reference.storeIfNil(Box(compute()))).value
+    withValue(computedBy: compute) { copy $0 }
+  }
+
+  /// Calls `body` with the value, without copying it.
+  @inlinable public func withValue<Result>(
+    computedBy compute: () -> Value, _ body: (borrowing Value) -> Result
+  ) -> Result {
+    defer { extendLifetime(self) }
+    return unsafe (address.load(ordering: .acquiring) ?? publish(compute())).withPointee(body)
+  }
+
+  /// Stores the value unless another thread was first. Returns the address of the stored value.
+  @inlinable func publish(_ value: Value) -> UnsafeMutablePointer<Value> {
+    let own = UnsafeMutablePointer<Value>.allocate(capacity: 1)
+    unsafe own.initialize(to: value)
+    let result = unsafe address.compareExchange(
+      expected: nil, desired: own, ordering: .acquiringAndReleasing)
+    guard let earlier = unsafe result.original else { return unsafe own }
+    unsafe own.deinitialize(count: 1).deallocate()
+    return unsafe earlier
   }
 }
 
