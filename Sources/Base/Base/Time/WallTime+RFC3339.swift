@@ -10,7 +10,7 @@ extension WallTime {
   /// Returns nil if the text is malformed, or names a day that does not exist. Digits below a
   /// millisecond are dropped, and a leap second counts as the second before it.
   public init?(rfc3339 text: String) {
-    var digits = DateScanner(Array(text.utf8))
+    var digits = DateScanner(text)
     guard let year = digits.readDigits(4), digits.consume("-"), let month = digits.readDigits(2),
       digits.consume("-"), let day = digits.readDigits(2),
       digits.consume("T") || digits.consume("t"),
@@ -49,26 +49,31 @@ extension WallTime {
 }
 
 private struct DateScanner {
-  private var rest: ArraySlice<UInt8>
+  private var rest: String.UTF8View.Iterator
+  /// The next byte to read, or nil at the end.
+  private var current: UInt8?
 
-  init(_ bytes: [UInt8]) { rest = bytes[...] }
+  init(_ text: String) {
+    rest = text.utf8.makeIterator()
+    current = rest.next()
+  }
 
-  var isAtEnd: Bool { rest.isEmpty }
+  var isAtEnd: Bool { current == nil }
 
   mutating func consume(_ character: Unicode.Scalar) -> Bool {
-    guard let first = rest.first, UInt32(first) == character.value else { return false }
-    rest = rest.dropFirst()
+    guard current == UInt8(ascii: character) else { return false }
+    current = rest.next()
     return true
   }
 
+  /// Returns nil, and stops at the byte, if one is not a digit.
   mutating func readDigits(_ count: Int) -> Int64? {
-    guard rest.count >= count else { return nil }
     var value: Int64 = 0
-    for byte in rest.prefix(count) {
-      guard byte.isDigit else { return nil }
+    for _ in 0..<count {
+      guard let byte = current, byte.isDigit else { return nil }
       value = value * 10 + Int64(byte - 0x30)
+      current = rest.next()
     }
-    rest = rest.dropFirst(count)
     return value
   }
 
