@@ -23,63 +23,90 @@ public struct JSONObject: Sendable {
     }
   }
 
-  private enum AuxiliaryStorage: Sendable {
-    /// The positions of the members by name. Names are untrusted input, so lookups must not be
-    /// linear.
-    case positions([Bytes: Int])
-    /// The object's content. `storedMembers` is empty until the object is modified.
+  /// Each case holds one reference, so that a copy of an object costs one retain.
+  private enum Storage: Sendable {
+    case small([Member])
+    indirect case indexed(MemberTable)
+    /// The object is held as text until it is modified.
     case encoded(LazyJSONObject)
+
+    init(_ table: MemberTable) { self = table.isIndexed ? .indexed(table) : .small(table.members) }
+
+    // These are members of the enum, because a `switch` borrows the payload of `self`, but copies
+    // that of a property.
+
+    subscript(name: String) -> JSONValue? {
+      switch self {
+      case .small(let members): members.value(named: name)
+      case .indexed(let table): table[name]
+      case .encoded(let encoded): encoded.withTable { $0[name] }
+      }
+    }
+
+    func withMembers<Result>(_ body: ([Member]) -> Result) -> Result {
+      switch self {
+      case .small(let members): body(members)
+      case .indexed(let table): body(table.members)
+      case .encoded(let encoded): encoded.withTable { body($0.members) }
+      }
+    }
   }
 
-  private var storedMembers: [Member]
-  private var detail: AuxiliaryStorage?
+  private var storage: Storage
 
-  private static let linearSearchMax = 32
+  public init() { storage = .small([]) }
 
-  public init() {
-    storedMembers = []
-  }
-
-  init(_ encoded: LazyJSONObject) {
-    storedMembers = []
-    detail = .encoded(encoded)
-  }
+  init(_ encoded: LazyJSONObject) { storage = .encoded(encoded) }
 
   /// If a name occurs twice, the last value is used.
   public init(_ members: [Member]) {
-    self.init()
-    for member in members { self[member.name] = member.value }
+    if members.count <= MemberTable.linearSearchMax, members.hasDistinctNames {
+      storage = .small(members)
+    } else {
+      storage = .small([])
+      for member in members { self[member.name] = member.value }
+    }
   }
 
-  public var members: [Member] {
-    if case .encoded(let encoded) = detail { encoded.object.storedMembers } else { storedMembers }
+  public init(distinct members: [Member]) {
+    storage =
+      members.count > MemberTable.linearSearchMax ? .indexed(MemberTable(members)) : .small(members)
+  }
+
+  public var members: [Member] { withMembers { $0 } }
+
+  /// Calls `body` with the members, without copying them.
+  func withMembers<Result>(_ body: ([Member]) -> Result) -> Result { storage.withMembers(body) }
+
+  var table: MemberTable {
+    switch storage {
+    case .small(let members): MemberTable(unindexed: members)
+    case .indexed(let table): table
+    case .encoded(let encoded): encoded.withTable { copy $0 }
+    }
   }
 
   var encoded: LazyJSONObject? {
-    if case .encoded(let encoded) = detail { encoded } else { nil }
+    if case .encoded(let encoded) = storage { encoded } else { nil }
   }
 
   /// The object's compact text, if it is available without encoding.
   var compactText: Bytes? {
-    if case .encoded(let encoded) = detail, encoded.isCompact { encoded.text } else { nil }
+    if case .encoded(let encoded) = storage, encoded.isCompact { encoded.text } else { nil }
   }
 
-  public var count: Int { members.count }
-  public var isEmpty: Bool { compactText.map { $0.count == 2 } ?? members.isEmpty }
+  public var count: Int { withMembers { $0.count } }
+  public var isEmpty: Bool { compactText.map { $0.count == 2 } ?? (count == 0) }
 
   /// Setting nil removes the member; setting a new name puts it last. A removal takes linear
   /// time, so use `removeAll(where:)` to remove many members.
   public subscript(name: String) -> JSONValue? {
-    @inline(never) get {
-      if case .encoded(let encoded) = detail { return encoded.object[name] }
-      return indexOfMember(of: name).map { storedMembers[$0].value }
-    }
-    set {
-      parseIfEncoded()
-      switch (indexOfMember(of: name), newValue) {
-      case (let position?, let value?): storedMembers[position].value = value
-      case (let position?, nil): remove(at: position)
-      case (nil, let value?): insert(Member(name: name, value: value))
+    @inline(never) get { storage[name] }
+    @inline(never) set {
+      switch (position(of: name), newValue) {
+      case (let position?, let value?): edit { $0.setValue(value, at: position) }
+      case (let position?, nil): edit { $0.remove(at: position) }
+      case (nil, let value?): edit { $0.append(Member(name: name, value: value)) }
       case (nil, nil): break
       }
     }
@@ -87,9 +114,8 @@ public struct JSONObject: Sendable {
 
   /// Appends the member. Returns false, and changes nothing, if its name exists already.
   public mutating func append(_ member: Member) -> Bool {
-    parseIfEncoded()
-    guard indexOfMember(of: member.name) == nil else { return false }
-    insert(member)
+    guard position(of: member.name) == nil else { return false }
+    edit { $0.append(member) }
     return true
   }
 
@@ -100,67 +126,24 @@ public struct JSONObject: Sendable {
 
   /// Removes a member in constant time. In a large object, the last member takes its position.
   mutating func removeUnordered(_ name: String) {
-    parseIfEncoded()
-    guard detail != nil, let position = indexOfMember(of: name) else { return self[name] = nil }
-    let last = storedMembers.removeLast()
-    if position < storedMembers.count { storedMembers[position] = last }
-    editPositionIndex { positions in
-      positions[Bytes(last.name)] = position
-      positions[Bytes(name)] = nil
+    if let position = position(of: name) { edit { $0.removeUnordered(at: position) } }
+  }
+
+  private func position(of name: String) -> Int? {
+    if case .small(let members) = storage {
+      members.position(of: name)
+    } else {
+      table.position(of: name)
     }
   }
 
-  private mutating func parseIfEncoded() {
-    if case .encoded(let encoded) = detail { self = encoded.object }
-  }
-
-  private mutating func insert(_ member: Member) {
-    let position = storedMembers.count
-    storedMembers.append(member)
-    if detail != nil {
-      editPositionIndex { $0[Bytes(member.name)] = position }
-    } else if storedMembers.count > Self.linearSearchMax {
-      buildPositionIndex()
-    }
-  }
-
-  private mutating func remove(at position: Int) {
-    let name = storedMembers.remove(at: position).name
-    editPositionIndex { positions in
-      positions[Bytes(name)] = nil
-      positions = positions.mapValues { $0 > position ? $0 - 1 : $0 }
-    }
-  }
-
-  /// Modifies the position index in place, if the object has one.
-  private mutating func editPositionIndex(_ edit: (inout [Bytes: Int]) -> Void) {
-    guard case .positions(var positions) = detail else { return }
-    detail = nil
-    edit(&positions)
-    detail = .positions(positions)
-  }
-
-  private mutating func buildPositionIndex() {
-    detail = .positions(
-      Dictionary(storedMembers.indices.map { (Bytes(storedMembers[$0].name), $0) }) { _, last in
-        last
-      })
-  }
-
-  private func indexOfMember(of name: String) -> Int? {
-    if case .positions(let positions) = detail { return positions[Bytes(name)] }
-    let members = storedMembers.span
-    for indexOfMember in members.indices where members[indexOfMember].name.hasSameBytes(of: name) {
-      return indexOfMember
-    }
-    return nil
-  }
-}
-
-extension JSONObject {
-  public init(distinct members: [Member]) {
-    storedMembers = members
-    if members.count > Self.linearSearchMax { buildPositionIndex() }
+  private mutating func edit<Result>(_ change: (inout MemberTable) -> Result) -> Result {
+    var table = table
+    // Drop the second reference, so that the members are changed in place.
+    storage = .small([])
+    let result = change(&table)
+    storage = Storage(table)
+    return result
   }
 }
 
@@ -171,27 +154,20 @@ extension JSONObject {
   @discardableResult
   public mutating func shareStorage(with model: JSONObject) -> Bool {
     guard encoded == nil, model.encoded == nil else { return encoded?.text == model.encoded?.text }
-    let others = model.storedMembers
-    var isIdentical = storedMembers.count == others.count
-    for position in 0..<storedMembers.count {
-      var match: Int? = position
-      if position >= others.count
-        || !others[position].name.hasSameBytes(of: storedMembers[position].name)
-      {
-        isIdentical = false
-        match = model.indexOfMember(of: storedMembers[position].name)
-      }
-      if let match, !storedMembers[position].value.shareStorage(with: others[match].value) {
-        isIdentical = false
-      }
-    }
+    if hasSameStorage(as: model) { return true }
+    let isIdentical = edit { $0.shareValues(with: model.table) }
     if isIdentical { self = model }
     return isIdentical
+  }
+
+  /// Whether both are copies of one object. Two versions of an object share most of their parts.
+  private func hasSameStorage(as other: JSONObject) -> Bool {
+    withMembers { own in other.withMembers { own.span.isIdentical(to: $0.span) } }
   }
 }
 
 extension JSONValue {
-  fileprivate mutating func shareStorage(with model: JSONValue) -> Bool {
+  mutating func shareStorage(with model: JSONValue) -> Bool {
     // Assigning null drops the second reference, so that the contents are changed in place.
     switch self {
     case .object(var object):
@@ -218,28 +194,37 @@ extension JSONValue {
 
 extension JSONObject: Hashable {
   public static func == (left: JSONObject, right: JSONObject) -> Bool {
-    if case .encoded(let one) = left.detail, case .encoded(let other) = right.detail,
-      one === other || one.text == other.text
-    {
+    if let one = left.encoded, let other = right.encoded, one === other || one.text == other.text {
       return true
     }
-    let (members, others) = (left.members, right.members)
-    guard members.count == others.count else { return false }
+    return left.withMembers { members in
+      right.withMembers { right.hasMembers(members, own: $0) }
+    }
+  }
+
+  /// Whether this object, whose members are `own`, has exactly the `expected` ones in any order.
+  private func hasMembers(_ expected: [Member], own: [Member]) -> Bool {
+    guard expected.count == own.count else { return false }
     // Two versions of an object often share their storage, which makes the comparison unnecessary.
-    if members.span.isIdentical(to: others.span) { return true }
-    for (position, member) in members.enumerated() {
-      let other = others[position]
-      let isAtSamePosition = other.name.hasSameBytes(of: member.name)
-      guard (isAtSamePosition ? other.value : right[member.name]) == member.value else {
-        return false
+    if expected.span.isIdentical(to: own.span) { return true }
+    return expected.indices.allSatisfy { index in
+      expected.withElement(at: index) { member in
+        let isAtSamePosition = own.withElement(at: index) { $0.name.hasSameBytes(of: member.name) }
+        guard let match = isAtSamePosition ? index : position(of: member.name) else { return false }
+        return own.withElement(at: match) { $0.value == member.value }
       }
     }
-    return true
   }
 
   public func hash(into hasher: inout Hasher) {
-    // Sort the members, so that the hash does not depend on their order.
-    let byName = members.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-    hasher.combine(byName)
+    // Add the hashes of the members, so that the result does not depend on their order.
+    let members = members
+    var sum = 0
+    for position in members.indices {
+      var memberHasher = hasher
+      members.withElement(at: position) { $0.hash(into: &memberHasher) }
+      sum &+= memberHasher.finalize()
+    }
+    hasher.combine(sum)
   }
 }

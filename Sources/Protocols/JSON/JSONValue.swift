@@ -16,8 +16,11 @@ public enum JSONValue: Sendable {
 extension JSONValue {
   public subscript(name: String) -> JSONValue? {
     @inline(never) get {
-      guard case .object(let object) = self else { return nil }
-      return object[name]
+      // A `switch` borrows the payload, whereas `guard case` copies it.
+      switch self {
+      case .object(let object): object[name]
+      default: nil
+      }
     }
   }
 
@@ -53,15 +56,35 @@ extension JSONValue {
 
 extension JSONValue: Hashable {
   public static func == (left: JSONValue, right: JSONValue) -> Bool {
-    switch (left, right) {
-    case (.null, .null): true
-    case (.bool(let left), .bool(let right)): left == right
-    case (.number(let left), .number(let right)): left == right
-    case (.string(let left), .string(let right)): left.hasSameBytes(of: right)
-    case (.array(let left), .array(let right)): left == right
-    case (.object(let left), .object(let right)): left == right
-    case (.null, _), (.bool, _), (.number, _), (.string, _), (.array, _), (.object, _): false
+    // A `switch` over one value borrows its payload. Matching a tuple would copy both.
+    switch left {
+    case .null: right.isNull
+    case .bool(let flag): right.bool == flag
+    case .number(let number): if case .number(let other) = right { number == other } else { false }
+    case .string(let text):
+      switch right {
+      case .string(let other): text.hasSameBytes(of: other)
+      default: false
+      }
+    case .array(let elements):
+      switch right {
+      case .array(let others): areEqual(elements, others)
+      default: false
+      }
+    case .object(let object):
+      switch right {
+      case .object(let other): object == other
+      default: false
+      }
     }
+  }
+
+  private static func areEqual(_ left: [JSONValue], _ right: [JSONValue]) -> Bool {
+    guard left.count == right.count else { return false }
+    return left.span.isIdentical(to: right.span)
+      || left.indices.allSatisfy { index in
+        left.withElement(at: index) { element in right.withElement(at: index) { element == $0 } }
+      }
   }
 
   public func hash(into hasher: inout Hasher) {

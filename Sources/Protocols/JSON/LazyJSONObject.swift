@@ -12,7 +12,7 @@ final class LazyJSONObject: Sendable {
   let passedChecks = RecentlyInsertedNumbers()
   /// The cached result of `JSONObject.strings`.
   let strings = LazyValue<[String: String]>()
-  private let parsed = LazyValue<JSONObject>()
+  private let parsed = LazyValue<MemberTable>()
 
   /// Returns nil unless the text is valid and compact, which can be checked without parsing it.
   init?(compact text: Bytes) {
@@ -22,16 +22,20 @@ final class LazyJSONObject: Sendable {
 
   init(_ text: Bytes, parsed object: JSONObject) {
     (self.text, isCompact) = (text, false)
-    _ = parsed.value { object }
+    _ = parsed.value { object.table }
   }
 
-  var object: JSONObject {
-    parsed.value {
-      guard let object = try? JSONValue(parsing: text).object else {
-        preconditionFailure("the parser accepts every text that has an outline")
-      }
-      return object
+  var isParsed: Bool { parsed.isComputed }
+
+  func withTable<Result>(_ body: (borrowing MemberTable) -> Result) -> Result {
+    parsed.withValue(computedBy: parse, body)
+  }
+
+  @inline(never) private func parse() -> MemberTable {
+    guard let object = try? JSONValue(parsing: text).object else {
+      preconditionFailure("the parser accepts every text that has an outline")
     }
+    return object.table
   }
 }
 
@@ -47,7 +51,10 @@ extension JSONObject {
   }
 
   public var strings: [String: String] {
-    if let encoded { return encoded.strings.value { encoded.object.strings } }
+    if let encoded { encoded.strings.value { collectStrings() } } else { collectStrings() }
+  }
+
+  private func collectStrings() -> [String: String] {
     let members = members
     if members.isEmpty { return [:] }
     var strings = [String: String](minimumCapacity: members.count)
@@ -57,7 +64,11 @@ extension JSONObject {
 
   public func contains(_ name: String) -> Bool {
     // In compact text a name has only one encoding, so a text search can rule it out.
-    if let text = compactText, !text.contains(Bytes(JSONValue.string(name).text())) { return false }
+    if let encoded, encoded.isCompact, !encoded.isParsed,
+      !encoded.text.contains(Bytes(JSONValue.string(name).text()))
+    {
+      return false
+    }
     return self[name] != nil
   }
 
@@ -79,19 +90,19 @@ extension JSONValue {
     case .null, .bool, .string: return true
     case .number(let number): return number.int64 != nil
     case .array(let elements):
-      return depthMax > 0 && elements.allSatisfy { $0.isKnownToParse(depthMax: depthMax - 1) }
+      return depthMax > 0
+        && elements.indices.allSatisfy { index in
+          elements.withElement(at: index) { $0.isKnownToParse(depthMax: depthMax - 1) }
+        }
     case .object(let object):
       if object.compactText != nil { return depthMax >= JSONMemberOffsets.depthMax }
-      let members = object.members
-      guard depthMax > 0, members.count <= JSONMemberOffsets.membersMax else { return false }
-      for index in members.indices {
+      return object.withMembers { members in
         // Check for duplicate names, because `JSONObject(distinct:)` does not.
-        for other in 0..<index where members[other].name.hasSameBytes(of: members[index].name) {
-          return false
-        }
-        guard members[index].value.isKnownToParse(depthMax: depthMax - 1) else { return false }
+        depthMax > 0 && members.count <= JSONMemberOffsets.membersMax && members.hasDistinctNames
+          && members.indices.allSatisfy { index in
+            members.withElement(at: index) { $0.value.isKnownToParse(depthMax: depthMax - 1) }
+          }
       }
-      return true
     }
   }
 }
