@@ -13,32 +13,23 @@ struct InternedStrings: Sendable {
 
   private var texts: [String] = []
 
-  /// Returns the interned string, or nil for invalid UTF-8. The length must be within `bytes`.
-  mutating func intern(of bytes: ArraySlice<UInt8>) -> String? {
+  /// Returns the interned string for a range of valid UTF-8, whose length must be within `bytes`.
+  mutating func intern(_ range: Range<Int>, of text: [UInt8]) -> String {
     if texts.isEmpty { texts = [String](repeating: "", count: Self.countMax) }
-    let slot = Self.slotIndex(of: bytes)
-    if Self.isEqual(texts[slot], bytes) { return texts[slot] }
-    guard let text = String(utf8: bytes) else { return nil }
-    texts[slot] = text
-    return text
+    let slot = Self.slotIndex(of: range, in: text)
+    let known = texts[slot]
+    if known.hasSameBytes(of: text, in: range) { return known }
+    let string = String(decoding: text, in: range)
+    texts[slot] = string
+    return string
   }
 
   /// Hashes only the length and the first and last eight bytes.
-  private static func slotIndex(of bytes: ArraySlice<UInt8>) -> Int {
-    var hash = UInt64(bytes.count)
-    for offset in 0..<8 {
-      let pair =
-        UInt64(bytes[bytes.startIndex + offset]) << 8 | UInt64(bytes[bytes.endIndex - 1 - offset])
-      hash = (hash ^ pair) &* 0x9E37_79B9_7F4A_7C15
-    }
-    return Int(truncatingIfNeeded: hash >> 40) & (countMax - 1)
-  }
-
-  private static func isEqual(_ text: String, _ bytes: ArraySlice<UInt8>) -> Bool {
-    let utf8 = text.utf8.span
-    guard utf8.count == bytes.count else { return false }
-    let first = bytes.startIndex
-    for offset in 0..<utf8.count where utf8[offset] != bytes[first + offset] { return false }
-    return true
+  private static func slotIndex(of range: Range<Int>, in text: [UInt8]) -> Int {
+    let multiplier: UInt64 = 0x9E37_79B9_7F4A_7C15
+    let start = (text.word(at: range.lowerBound) &+ UInt64(range.count)) &* multiplier
+    let hash = (start ^ start >> 32 ^ text.word(at: range.upperBound - 8)) &* multiplier
+    // Only the top bits of a product depend on all bits of its factors.
+    return Int(hash >> (64 - countMax.trailingZeroBitCount))
   }
 }

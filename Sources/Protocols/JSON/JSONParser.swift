@@ -59,10 +59,9 @@ extension JSONValue {
   /// Like `init(parsing:)`, but reuses the matching entries of `subtrees`.
   public init(parsing text: Bytes, sharing subtrees: inout SubtreeInterner) throws(JSONError) {
     var parser = JSONParser(text: text.array, options: JSONOptions())
-    parser.subtrees = subtrees
-    // Drop the second reference, so that a mutation does not copy the table.
-    subtrees = SubtreeInterner(below: [])
-    defer { if let updated = parser.subtrees { subtrees = updated } }
+    // Swapping leaves one reference to the table, so that a mutation does not copy it.
+    swap(&parser.subtrees, &subtrees)
+    defer { swap(&parser.subtrees, &subtrees) }
     self = try parser.parseDocument()
   }
 }
@@ -75,7 +74,7 @@ struct JSONParser {
   /// component.
   private(set) var duplicates: [String] = []
   private static let duplicatesMax = 100
-  var subtrees: SubtreeInterner?
+  var subtrees = SubtreeInterner(below: [])
   /// Shared subtrees do not nest, because each holds a copy of its text.
   private var isInSubtree = false
   /// Stacks of the members and elements of all open objects and arrays. They let each parsed value
@@ -86,9 +85,10 @@ struct JSONParser {
   init(text: [UInt8], options: JSONOptions) {
     self.text = text
     self.options = options
-    // This avoids growing the stacks several times for each document.
+    // This avoids growing the stacks several times for each document. They stay below 1 KiB, above
+    // which malloc is much slower.
     if text.count > 128 {
-      members.reserveCapacity(48)
+      members.reserveCapacity(24)
       elements.reserveCapacity(16)
     }
   }
@@ -129,9 +129,8 @@ struct JSONParser {
     var positions = MemberIndex()
     while true {
       let start = offset
-      guard start < text.count else { throw makeError(.unexpectedEnd, at: start) }
-      guard text[start] == UInt8(ascii: "\"") else {
-        throw makeError(.unexpectedByte(text[start]), at: start)
+      guard start < text.count, text[start] == UInt8(ascii: "\"") else {
+        throw unexpectedInputError()
       }
       let name = try parseString()
       skipSpace()
@@ -139,12 +138,8 @@ struct JSONParser {
       skipSpace()
       let known = duplicates.count
       let value = try parseMember(name, depth: depth)
-      for position in known..<duplicates.count {
-        let (name, inner) = (name.truncated(), duplicates[position].truncated())
-        duplicates[position] =
-          inner.utf8.first == UInt8(ascii: "[") ? name + inner : "\(name).\(inner)"
-      }
-      if let duplicateIndex = positions.position(of: name, in: members[first...]) {
+      if duplicates.count > known { prependToDuplicates(from: known, name.truncated()) }
+      if let duplicateIndex = positions.position(of: name, in: members, from: first) {
         switch options.duplicateMembers {
         case .rejected: throw makeError(.duplicateMember(name), at: start)
         case .lastWins:
@@ -152,14 +147,22 @@ struct JSONParser {
           if duplicates.count < Self.duplicatesMax { duplicates.append(name) }
         }
       } else {
-        members.append(JSONObject.Member(name: name, value: value))
+        members.append(JSONObject.Member(name: consume name, value: consume value))
       }
       skipSpace()
       if consume(UInt8(ascii: "}")) {
-        return JSONObject(distinct: Self.removeSuffix(members.count - first, of: &members))
+        return JSONObject(distinct: members.removeSuffix(from: first))
       }
       try expect(UInt8(ascii: ","))
       skipSpace()
+    }
+  }
+
+  private mutating func prependToDuplicates(from first: Int, _ name: String) {
+    for position in first..<duplicates.count {
+      let inner = duplicates[position].truncated()
+      duplicates[position] =
+        inner.utf8.first == UInt8(ascii: "[") ? name + inner : "\(name).\(inner)"
     }
   }
 
@@ -180,23 +183,10 @@ struct JSONParser {
         duplicates[position] = "[\(elements.count - first - 1)]\(separator)\(inner)"
       }
       skipSpace()
-      if consume(UInt8(ascii: "]")) {
-        return Self.removeSuffix(elements.count - first, of: &elements)
-      }
+      if consume(UInt8(ascii: "]")) { return elements.removeSuffix(from: first) }
       try expect(UInt8(ascii: ","))
       skipSpace()
     }
-  }
-
-  /// Moves the last elements into an array of exactly their size. Converting a slice could retain
-  /// the stack's entire capacity.
-  private static func removeSuffix<Element>(_ count: Int, of stack: inout [Element]) -> [Element] {
-    var suffix: [Element] = []
-    suffix.reserveCapacity(count)
-    // Moving the elements avoids a retain and a release for each.
-    for _ in 0..<count { suffix.append(stack.removeLast()) }
-    suffix.reverse()
-    return suffix
   }
 
   private mutating func parseKeyword(
@@ -211,9 +201,10 @@ struct JSONParser {
   private mutating func parseMember(
     _ name: String, depth: Int
   ) throws(JSONError) -> JSONValue {
-    guard !isInSubtree, subtrees?.sharesSubtrees(below: name) == true, offset < text.count else {
-      return try parseValue(depth: depth)
-    }
+    guard !isInSubtree, offset < text.count,
+      text[offset] == UInt8(ascii: "{") || text[offset] == UInt8(ascii: "["),
+      subtrees.sharesSubtrees(below: name)
+    else { return try parseValue(depth: depth) }
     guard text[offset] == UInt8(ascii: "[") else { return try parseSharedSubtree(depth: depth) }
     return .array(try parseArray(depth: try incrementDepth(depth), isShared: true))
   }
@@ -223,13 +214,13 @@ struct JSONParser {
       return try parseValue(depth: depth)
     }
     if depth + JSONMemberOffsets.depthMax <= options.depthMax,
-      let known = subtrees?.recentObject(atStartOf: Bytes(text)[offset..<text.count])
+      let known = subtrees.recentObject(atStartOf: Bytes(text)[offset..<text.count])
     {
       offset += known.text.count
       return .object(JSONObject(known))
     }
     guard let span = shareableObjectRange(depth) else { return try parseValue(depth: depth) }
-    if let known = subtrees?.cachedObject(of: Bytes(text)[span]) {
+    if let known = subtrees.cachedObject(of: Bytes(text)[span]) {
       offset = span.upperBound
       return .object(JSONObject(known))
     }
@@ -244,14 +235,13 @@ struct JSONParser {
       encoded = LazyJSONObject(copy, parsed: try parseObject(depth: try incrementDepth(depth)))
     }
     offset = span.upperBound
-    subtrees?.insert(encoded)
+    subtrees.insert(encoded)
     return .object(JSONObject(encoded))
   }
 
   /// Returns the range of the object that starts here, if its length and depth allow sharing it.
   /// The object may still be malformed.
   private func shareableObjectRange(_ depth: Int) -> Range<Int>? {
-    let text = text.span
     let end = min(text.count, offset + SubtreeInterner.bytes.upperBound)
     var open = 0
     var position = offset
@@ -259,10 +249,8 @@ struct JSONParser {
       let byte = text[position]
       position += 1
       if byte == UInt8(ascii: "\"") {
-        while position < end, text[position] != UInt8(ascii: "\"") {
-          position += text[position] == UInt8(ascii: "\\") ? 2 : 1
-        }
-        position += 1
+        guard let stringEnd = text.jsonStringEnd(from: position - 1) else { return nil }
+        position = stringEnd
       } else if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") {
         open += 1
         if depth + open > options.depthMax { return nil }
@@ -288,7 +276,19 @@ struct JSONParser {
       try consumeDigits(of: start)
     }
     if offset < text.count, text[offset].isDigit { throw makeError(.invalidNumber, at: start) }
-    return .number(JSONNumber(checked: String(decoding: text[start..<offset], as: UTF8.self)))
+    if let integer = smallNonnegativeInteger(from: start) { return .number(JSONNumber(integer)) }
+    return .number(JSONNumber(checked: String(decoding: text, in: start..<offset)))
+  }
+
+  /// Returns the number that ends here, if it has only digits and too few of them to overflow.
+  private func smallNonnegativeInteger(from start: Int) -> Int64? {
+    guard offset - start <= 18 else { return nil }
+    var integer: Int64 = 0
+    for position in start..<offset {
+      guard text[position].isDigit else { return nil }
+      integer = integer * 10 + Int64(text[position] - UInt8(ascii: "0"))
+    }
+    return integer
   }
 
   private mutating func consumeDigits(of start: Int) throws(JSONError) {
@@ -301,31 +301,27 @@ struct JSONParser {
 
   private mutating func parseString() throws(JSONError) -> String {
     let start = offset + 1
-    let position = text.unescapedTextEnd(from: start)
-    if position < text.count, text[position] == UInt8(ascii: "\"") {
-      offset = position + 1
-      return try decodeUTF8(text[start..<position])
-    }
-    offset = position
-    guard position < text.count else { throw makeError(.unexpectedEnd, at: position) }
-    if text[position] < 0x20 { throw makeError(.controlCharacter(text[position]), at: position) }
-    return try parseEscapedString(from: start)
+    offset = text.endOfUnescapedASCII(from: start)
+    guard consume(UInt8(ascii: "\"")) else { return try parseGeneralString(from: start) }
+    // ASCII is valid UTF-8, and has no combining marks.
+    return subtrees.internString(start..<offset - 1, of: text)
   }
 
-  /// Continues at the first backslash and returns the unescaped string.
-  private mutating func parseEscapedString(from start: Int) throws(JSONError) -> String {
+  /// Continues at the first byte that is not unescaped ASCII, and returns the unescaped string.
+  private mutating func parseGeneralString(from start: Int) throws(JSONError) -> String {
     var unescaped = Array(text[start..<offset])
     while offset < text.count {
       let byte = text[offset]
       switch byte {
       case UInt8(ascii: "\""):
         offset += 1
-        return try decodeUTF8(unescaped[...], from: start)
+        return try decodeUTF8(unescaped, from: start)
       case UInt8(ascii: "\\"): try parseEscape(into: &unescaped)
       case 0..<0x20: throw makeError(.controlCharacter(byte), at: offset)
       default:
-        unescaped.append(byte)
-        offset += 1
+        let end = text.unescapedTextEnd(from: offset)
+        unescaped += text[offset..<end]
+        offset = end
       }
     }
     throw makeError(.unexpectedEnd, at: offset)
@@ -387,16 +383,17 @@ struct JSONParser {
     return value
   }
 
-  private mutating func decodeUTF8(
-    _ bytes: ArraySlice<UInt8>, from start: Int? = nil
-  ) throws(JSONError) -> String {
-    let valid = subtrees == nil ? String(utf8: bytes) : subtrees?.internString(of: bytes)
-    guard valid != nil || options.invalidUnicode == .replaced else {
-      throw makeError(.invalidUTF8, at: start ?? bytes.startIndex)
+  private mutating func decodeUTF8(_ bytes: [UInt8], from start: Int) throws(JSONError) -> String {
+    let string: String
+    if let valid = String(utf8: bytes[...]) {
+      let isInterned = InternedStrings.bytes.contains(bytes.count)
+      string = isInterned ? subtrees.internString(bytes.indices, of: bytes) : valid
+    } else {
+      guard options.invalidUnicode == .replaced else { throw makeError(.invalidUTF8, at: start) }
+      string = Self.replacingInvalidUTF8(bytes[...])
     }
-    let string = valid ?? Self.replacingInvalidUTF8(bytes)
     if options.limitsCombiningMarks, string.hasTooManyCombiningMarks {
-      throw makeError(.tooManyCombiningMarks, at: start ?? bytes.startIndex)
+      throw makeError(.tooManyCombiningMarks, at: start)
     }
     return string
   }
@@ -438,9 +435,11 @@ struct JSONParser {
   }
 
   private mutating func expect(_ byte: UInt8) throws(JSONError) {
-    if consume(byte) { return }
-    guard offset < text.count else { throw makeError(.unexpectedEnd, at: offset) }
-    throw makeError(.unexpectedByte(text[offset]), at: offset)
+    if !consume(byte) { throw unexpectedInputError() }
+  }
+
+  private func unexpectedInputError() -> JSONError {
+    makeError(offset < text.count ? .unexpectedByte(text[offset]) : .unexpectedEnd, at: offset)
   }
 
   private func makeError(_ reason: JSONError.Reason, at position: Int) -> JSONError {

@@ -3,17 +3,21 @@ import Base
 /// Finds a name among the members parsed so far. Uses a hash index for large objects, because names
 /// are untrusted input.
 struct MemberIndex {
-  private static let linearSearchMax = 16
-  private var positions: [Bytes: Int] = [:]
+  private var positions: [Bytes: Int]?
 
-  /// `members` must be the members of the previous call, plus any appended since.
-  mutating func position(of name: String, in members: ArraySlice<JSONObject.Member>) -> Int? {
-    guard members.count > Self.linearSearchMax else {
-      return members.firstIndex { $0.name.hasSameBytes(of: name) }
+  /// Searches the members from `first` on. They must be the members of the previous call, plus any
+  /// appended since.
+  mutating func position(
+    of name: String, in members: [JSONObject.Member], from first: Int
+  ) -> Int? {
+    guard members.count - first > MemberTable.linearSearchMax else {
+      return members.position(of: name, from: first)
     }
-    for position in members.startIndex + positions.count..<members.endIndex {
-      positions[Bytes(members[position].name)] = position
+    var index = positions.take() ?? [:]
+    for position in first + index.count..<members.count {
+      index[Bytes(members[position].name)] = position
     }
-    return positions[Bytes(name)]
+    positions = index
+    return index[Bytes(name)]
   }
 }

@@ -22,23 +22,22 @@ public struct SubtreeInterner: Sendable {
   private var recent: [UInt32] = []
   /// Unused entries are removed when this many more bytes have been added.
   private var bytesUntilSweep = Self.slackBytes
-  /// The table of interned strings, or nil if sharing is disabled.
-  private var texts: InternedStrings?
+  private var texts = InternedStrings()
 
   /// Shares the subtrees below members with these names, at any depth.
   public init(below names: [String]) {
     self.names = names
-    texts = names.isEmpty ? nil : InternedStrings()
   }
 
   public var count: Int { objects.count }
 
-  /// Decodes a string, sharing the storage of an equal recent one. Returns nil for invalid UTF-8.
-  mutating func internString(of bytes: ArraySlice<UInt8>) -> String? {
-    guard InternedStrings.bytes.contains(bytes.count), texts != nil else {
-      return String(utf8: bytes)
+  /// Decodes a range of valid UTF-8. Unless sharing is disabled, the string shares the storage of
+  /// an equal recent one.
+  mutating func internString(_ range: Range<Int>, of text: [UInt8]) -> String {
+    guard InternedStrings.bytes.contains(range.count), !names.isEmpty else {
+      return String(decoding: text, in: range)
     }
-    return texts?.intern(of: bytes)
+    return texts.intern(range, of: text)
   }
 
   func sharesSubtrees(below name: String) -> Bool {
