@@ -6,10 +6,12 @@ public import Base
 /// Supports only simple generated JSON: ASCII, integers and small objects. The full parser accepts
 /// every such text, so it can be parsed completely later.
 public struct JSONMemberOffsets: Sendable {
+  /// The offsets have 32 bits, so that the index of a typical object stays below 1 KiB, above which
+  /// malloc is much slower.
   fileprivate struct Member: Sendable {
-    let outer: Range<Int>
-    let inner: Range<Int>
-    let value: Range<Int>
+    let outer: Range<Int32>
+    let inner: Range<Int32>
+    let value: Range<Int32>
   }
 
   /// The deepest nesting of arrays and objects that the index supports.
@@ -38,7 +40,15 @@ public struct JSONMemberOffsets: Sendable {
 
   /// Returns the text of a second-level member, or nil if it does not exist.
   public subscript(outer: Bytes, inner: Bytes) -> Bytes? {
-    members.last { text[$0.inner] == inner && text[$0.outer] == outer }.map { text[$0.value] }
+    for member in members.reversed()
+    where member.inner.length == inner.count && member.outer.length == outer.count {
+      if slice(member.inner) == inner, slice(member.outer) == outer { return slice(member.value) }
+    }
+    return nil
+  }
+
+  private func slice(_ range: Range<Int32>) -> Bytes {
+    text[Int(range.lowerBound)..<Int(range.upperBound)]
   }
 }
 
@@ -48,7 +58,7 @@ private struct MemberOffsetScanner {
   private let text: [UInt8]
   private var position = 0
   /// The member names read so far in each open object, for detecting duplicates.
-  private var names: [Range<Int>] = []
+  private var names: [Range<Int32>] = []
   private(set) var members: [JSONMemberOffsets.Member] = []
   private let recordsMembers: Bool
   private(set) var hasSpace = false
@@ -57,10 +67,11 @@ private struct MemberOffsetScanner {
     self.text = text
     self.recordsMembers = recordsMembers
     names.reserveCapacity(32)
-    if recordsMembers { members.reserveCapacity(48) }
+    if recordsMembers { members.reserveCapacity(40) }
   }
 
   mutating func scanRootObject() -> Bool {
+    guard text.count <= Int32.max else { return false }
     skipSpace()
     guard position < text.count, text[position] == UInt8(ascii: "{"), scanObject(depth: 1) else {
       return false
@@ -96,8 +107,9 @@ private struct MemberOffsetScanner {
       guard position < text.count, text[position] == UInt8(ascii: "\""), scanString() else {
         return false
       }
-      let name = start..<position - 1
-      let bit: UInt64 = 1 &<< UInt64(truncatingIfNeeded: name.count &* 7 &+ Int(text[position - 2]))
+      let name = Int32(start)..<Int32(position - 1)
+      let bit: UInt64 =
+        1 &<< UInt64(truncatingIfNeeded: (position - start) &* 7 &+ Int(text[position - 2]))
       guard names.count - first < JSONMemberOffsets.membersMax,
         seen & bit == 0 || isUniqueName(name, from: first)
       else { return false }
@@ -111,7 +123,7 @@ private struct MemberOffsetScanner {
       if depth == 2, recordsMembers {
         members.append(
           JSONMemberOffsets.Member(
-            outer: names[first - 1], inner: name, value: valueStart..<position))
+            outer: names[first - 1], inner: name, value: Int32(valueStart)..<Int32(position)))
       }
       skipSpace()
       if consume(UInt8(ascii: "}")) {
@@ -124,20 +136,22 @@ private struct MemberOffsetScanner {
   }
 
   /// Names are compared as raw bytes, since each supported name has only one encoding.
-  private func isUniqueName(_ name: Range<Int>, from first: Int) -> Bool {
+  private func isUniqueName(_ name: Range<Int32>, from first: Int) -> Bool {
     // Uses manual indexing, because slice iterators took a fifth of the scan time.
     var other = first
     while other < names.count {
-      if names[other].count == name.count, haveSameBytes(names[other], name) { return false }
+      if names[other].length == name.length, haveSameBytes(names[other], name) { return false }
       other += 1
     }
     return true
   }
 
-  private func haveSameBytes(_ left: Range<Int>, _ right: Range<Int>) -> Bool {
+  private func haveSameBytes(_ left: Range<Int32>, _ right: Range<Int32>) -> Bool {
     var offset = 0
-    while offset < left.count {
-      if text[left.lowerBound + offset] != text[right.lowerBound + offset] { return false }
+    while offset < left.length {
+      if text[Int(left.lowerBound) + offset] != text[Int(right.lowerBound) + offset] {
+        return false
+      }
       offset += 1
     }
     return true
@@ -191,9 +205,8 @@ private struct MemberOffsetScanner {
   }
 
   private mutating func scanKeyword(_ word: String) -> Bool {
-    let start = position
-    position = min(text.count, start + word.utf8.count)
-    return text[start..<position].elementsEqual(word.utf8)
+    for byte in word.utf8 where !consume(byte) { return false }
+    return true
   }
 
   @inline(__always)
@@ -215,4 +228,9 @@ private struct MemberOffsetScanner {
     position += 1
     return true
   }
+}
+
+extension Range<Int32> {
+  /// The same as `count`, which is not inlined for this type of bound.
+  fileprivate var length: Int { Int(upperBound - lowerBound) }
 }
