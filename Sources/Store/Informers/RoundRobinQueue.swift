@@ -14,9 +14,11 @@ struct RoundRobinQueue<Element: Sendable>: Sendable {
   }
 
   mutating func popFirst() -> Element? {
-    guard let group = groupOrder.popFirst() else { return nil }
-    let element = groups[group]?.popFirst()
-    if groups[group]?.isEmpty == true { groups[group] = nil } else { groupOrder.append(group) }
+    guard let group = groupOrder.popFirst(), let index = groups.index(forKey: group) else {
+      return nil
+    }
+    let element = groups.values[index].popFirst()
+    if groups.values[index].isEmpty { groups.remove(at: index) } else { groupOrder.append(group) }
     count -= 1
     return element
   }

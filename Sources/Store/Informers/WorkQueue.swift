@@ -39,6 +39,18 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     var failures = 0
     /// The number of the key's current timer. Older timers in the heap are ignored.
     var timer: UInt64?
+
+    /// Records that the key was added, and returns whether it must be appended to the queue.
+    mutating func recordAddition() -> Bool {
+      switch state {
+      case .idle:
+        state = .queued
+        return true
+      case .queued: break
+      case .planning, .awaitingSync: isDirty = true
+      }
+      return false
+    }
   }
 
   private struct Timer: Comparable {
@@ -76,7 +88,11 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   private var pauses = Heap<Timer>()
   /// For each informer, the revisions that keys are waiting for it to reach.
   private var waiting: [Heap<KeyAwaitingRevision>]
+  /// The total number of elements in `waiting`.
+  private var waitingCount = 0
   private var nextNumber: UInt64 = 0
+  /// The time at which `fireDueTimers` must next be called. It may be earlier than necessary.
+  public private(set) var nextDue: Instant?
   /// The total number of times that a key was queued, and the total number of failed plans.
   public private(set) var addCount: UInt64 = 0
   public private(set) var retryCount: UInt64 = 0
@@ -98,16 +114,12 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   public var count: Int { entries.count }
 
   public mutating func add(_ key: Key) {
-    var entry = entries[key] ?? TrackedKey()
-    switch entry.state {
-    case .idle:
-      entry.state = .queued
-      ready.append(key, to: group(key))
-      addCount += 1
-    case .queued: return
-    case .planning, .awaitingSync: entry.isDirty = true
-    }
-    entries[key] = entry
+    if entries[key, default: TrackedKey()].recordAddition() { appendToReady(key) }
+  }
+
+  private mutating func appendToReady(_ key: Key) {
+    ready.append(key, to: group(key))
+    addCount += 1
   }
 
   /// Queues an idle key at `due`, unless it is already queued or has a timer. A key that is in
@@ -126,14 +138,11 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Returns the next key to plan. It stays in progress until `finishProcessing`.
   public mutating func dequeue() -> Key? {
     guard let key = ready.popFirst() else { return nil }
-    guard var entry = entries[key], entry.state == .queued else {
+    guard let index = entries.index(forKey: key), entries.values[index].state == .queued else {
       preconditionFailure("a ready key is queued")
     }
-    entry.state = .planning
-    entry.isDirty = false
-    // Cancel the timer, because the new plan sets its own requeue time.
-    entry.timer = nil
-    entries[key] = entry
+    // This cancels the timer, because the new plan sets its own requeue time.
+    entries.values[index] = TrackedKey(state: .planning, failures: entries.values[index].failures)
     return key
   }
 
@@ -143,14 +152,14 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     _ key: Key, _ outcome: Outcome, requirements: [RequiredRevision], pause: Duration = .zero,
     now: Instant, random: inout PRNG
   ) {
-    guard var entry = entries[key], entry.state == .planning else {
+    guard let index = entries.index(forKey: key), entries.values[index].state == .planning else {
       preconditionFailure("a finished key was taken")
     }
     if pause > .zero {
-      pauses.insert(Timer(due: now + pause, number: nextSequenceNumber(), key: key))
+      let timer = makeTimer(key, now + pause)
+      pauses.insert(timer)
     }
-    let unmet = requirements.count + (pause > .zero ? 1 : 0)
-    entry.state = .awaitingSync(unmet)
+    var entry = entries.values[index]
     switch outcome {
     case .done(let requeueAfter):
       entry.failures = 0
@@ -161,49 +170,60 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
       let delay = backoff.delay(afterFailures: entry.failures, random: &random)
       entry.timer = setTimer(key, now + delay)
     }
-    entries[key] = entry
+    entries.values[index] = entry
     for requirement in requirements {
       waiting[requirement.informer].insert(
         KeyAwaitingRevision(revision: requirement.revision, number: nextSequenceNumber(), key: key))
     }
-    if unmet == 0 { markSynced(key) }
+    waitingCount += requirements.count
+    setUnmetRequirements(requirements.count + (pause > .zero ? 1 : 0), of: key, at: index)
   }
 
   /// Records that an informer has observed all changes up to `revision`.
   public mutating func recordProgress(informer: Int, to revision: Int64) {
-    while let first = waiting[informer].first, first.revision <= revision {
+    while waitingCount > 0, let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()
+      waitingCount -= 1
       satisfyRequirement(of: first.key)
     }
   }
 
   private mutating func satisfyRequirement(of key: Key) {
-    guard case .awaitingSync(let requirements)? = entries[key]?.state else {
-      preconditionFailure("a key with needs is settling")
-    }
-    entries[key]?.state = .awaitingSync(requirements - 1)
-    if requirements == 1 { markSynced(key) }
+    guard let index = entries.index(forKey: key),
+      case .awaitingSync(let requirements) = entries.values[index].state
+    else { preconditionFailure("a key with needs is settling") }
+    setUnmetRequirements(requirements - 1, of: key, at: index)
   }
 
-  private mutating func markSynced(_ key: Key) {
-    guard var entry = entries[key] else { return }
-    entry.state = .idle
-    let isDirty = entry.isDirty
-    entry.isDirty = false
-    entries[key] = entry
-    if isDirty {
-      add(key)
+  /// Sets the number of conditions that a finished key waits for. Without any, the key is queued
+  /// again if it was added meanwhile.
+  private mutating func setUnmetRequirements(
+    _ count: Int, of key: Key, at index: Dictionary<Key, TrackedKey>.Index
+  ) {
+    let entry = entries.values[index]
+    if count > 0 {
+      entries.values[index].state = .awaitingSync(count)
+    } else if entry.isDirty {
+      entries.values[index].state = .queued
+      appendToReady(key)
     } else if entry.timer == nil, entry.failures == 0 {
-      entries[key] = nil
+      entries.remove(at: index)
+    } else {
+      entries.values[index].state = .idle
     }
   }
 
   // MARK: - Timers
 
   private mutating func setTimer(_ key: Key, _ due: Instant) -> UInt64 {
-    let timer = Timer(due: due, number: nextSequenceNumber(), key: key)
+    let timer = makeTimer(key, due)
     timers.insert(timer)
     return timer.number
+  }
+
+  private mutating func makeTimer(_ key: Key, _ due: Instant) -> Timer {
+    nextDue = min(nextDue ?? due, due)
+    return Timer(due: due, number: nextSequenceNumber(), key: key)
   }
 
   private mutating func nextSequenceNumber() -> UInt64 {
@@ -211,13 +231,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     return nextNumber
   }
 
-  /// The time at which `fireDueTimers` must next be called. It may be earlier than necessary.
-  public var nextDue: Instant? {
-    guard let pause = pauses.first?.due else { return timers.first?.due }
-    return min(pause, timers.first?.due ?? pause)
-  }
-
   public mutating func fireDueTimers(_ now: Instant) {
+    guard let due = nextDue, due <= now else { return }
     while let first = pauses.first, first.due <= now {
       _ = pauses.popFirst()
       satisfyRequirement(of: first.key)
@@ -228,6 +243,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
       entries[first.key]?.timer = nil
       add(first.key)
     }
+    nextDue = timers.first?.due
+    if let pause = pauses.first?.due { nextDue = min(nextDue ?? pause, pause) }
   }
 
   /// Drops all keys, as after a loss of leadership. The counters keep their values.
@@ -237,5 +254,6 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     timers = Heap()
     pauses = Heap()
     waiting = Array(repeating: Heap(), count: waiting.count)
+    (waitingCount, nextDue) = (0, nil)
   }
 }
