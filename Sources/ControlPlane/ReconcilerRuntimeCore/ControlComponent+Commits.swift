@@ -61,9 +61,9 @@ extension ControlComponent {
     }
   }
 
-  mutating func reconcileQueuedKeys() {
+  mutating func reconcileQueuedKeys(of busyRunners: [Int]) {
     var remaining = Limits.plansPerStepMax
-    for index in runners.indices {
+    for index in busyRunners {
       let unsent = runners[index].drainKeysWithUnsentSteps()
       guard !unsent.isEmpty else { continue }
       for key in unsent { sendReadySteps(index, key) }
@@ -73,7 +73,7 @@ extension ControlComponent {
     var isIdle = false
     while remaining > 0 && !isIdle {
       isIdle = true
-      for index in runners.indices {
+      for index in busyRunners {
         guard let key = runners[index].dequeueKey(commitsMax: configuration.commitsMax) else {
           continue
         }
@@ -200,8 +200,11 @@ extension ControlComponent {
     let registry = runners[index].registry
     // Resets the admission warnings, which would otherwise accumulate unread during a long plan.
     run.context.admission = AdmissionContext()
-    run.context.admission.cachedKinds = view.paramKinds.filter { kind in
-      informerOfCollection[.objects(kind)].map { informers[$0].isListed } ?? false
+    for kind in view.paramKinds {
+      guard let informer = informerOfCollection[.objects(kind)], informers[informer].isListed else {
+        continue
+      }
+      run.context.admission.cachedKinds.insert(kind)
     }
     var transaction = try registry.transaction(for: step, in: view, context: &run.context)
     if configuration.plantedBug.is(.twoPodsInOneTxn), run.order == .independent,

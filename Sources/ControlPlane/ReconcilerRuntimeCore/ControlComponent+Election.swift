@@ -7,7 +7,7 @@ import ReconcilerKit
 /// Leader election: the session lease of the process, and the election keys attached to it.
 extension ControlComponent {
   mutating func runElectionTimers() {
-    guard runners.contains(where: \.electsLeader) else { return }
+    guard hasElections else { return }
     if let due = session.nextDueCall(now: now.instant) {
       switch due {
       case .leaseKeepAlive(let id): sendStoreCall(due, for: .leaseKeepAlive(id))

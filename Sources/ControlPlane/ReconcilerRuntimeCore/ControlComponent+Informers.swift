@@ -7,9 +7,10 @@ import ReconcilerKit
 /// Handles lists and watches, and queues the keys that the changes affect.
 extension ControlComponent {
   mutating func handleWatchDelivery(_ watch: StoreWatchID, _ delivery: StoreWatchDelivery) {
-    let isElection = informerOfCollection[.candidates].map { informers[$0].watch == watch } == true
     // Do not buffer a delivery without events, because it may answer a progress request.
-    if case .events(let revision, let events) = delivery, !events.isEmpty, !isElection, isStandby {
+    if isStandby, case .events(let revision, let events) = delivery, !events.isEmpty,
+      let candidates = informerOfCollection[.candidates], informers[candidates].watch != watch
+    {
       return bufferedEvents.append(events, upTo: revision, of: watch)
     }
     applyBufferedEvents()
@@ -17,10 +18,15 @@ extension ControlComponent {
   }
 
   /// Whether a standby may keep buffering events. It applies them before it reconciles anything.
-  var mayBufferEvents: Bool {
-    bufferedEvents.isEmpty
-      || isStandby && !bufferedEvents.isFull && now.instant < bufferedEvents.flushTime
-        && runners.indices.allSatisfy { runners[$0].isIdle(at: now.instant) }
+  mutating func mayBufferEvents() -> Bool {
+    if bufferedEvents.isEmpty { return true }
+    guard isStandby, !bufferedEvents.isFull, now.instant < bufferedEvents.flushTime else {
+      return false
+    }
+    for index in runners.indices {
+      guard runners[index].isIdle(at: now.instant) else { return false }
+    }
+    return true
   }
 
   mutating func applyBufferedEvents() {
@@ -105,8 +111,8 @@ extension ControlComponent {
       runners[reader].queue.recordProgress(informer: index, to: revision)
     }
     if collections[index] == .candidates { evaluateElections() }
-    for reader in runners.indices where runners[reader].informers.contains(index) {
-      activateIfSynced(reader)
+    for reader in runners.indices where !runners[reader].isActive {
+      if runners[reader].informers.contains(index) { activateIfSynced(reader) }
     }
   }
 
@@ -189,8 +195,8 @@ extension ControlComponent {
   /// every replica, but one is enough, so a standby delays them to let the leader's process write
   /// first.
   var isStandby: Bool {
-    let elections = runners.indices.lazy.compactMap { runners[$0].election }
-    return !elections.isEmpty && !elections.contains(where: \.isLeading)
+    for index in runners.indices where runners[index].election?.isLeading == true { return false }
+    return hasElections
   }
 
   /// How long a standby waits before it reconciles a key. It waits longer after a write conflict,
@@ -241,7 +247,7 @@ extension ControlComponent {
   /// Queues the keys of as many objects as the current call of `step` allows. The reconciler is
   /// active, so it is notified of the objects that are created or deleted in the meantime.
   mutating func continueQueueingAllKeys(_ index: Int) {
-    while remainingObjectsToQueue > 0, runners[index].isQueueingAllKeys {
+    while remainingObjectsToQueue > 0, runners[index].isQueueingAllKeys() {
       guard let listed = runners[index].objectsToQueue.popFirst() else {
         let collection = runners[index].collectionsToQueue.removeFirst()
         let objects = view.objects(in: collection)

@@ -102,6 +102,8 @@ public struct ControlComponent: Core, Sendable {
   }
 
   let configuration: Configuration
+  /// Whether any reconciler elects a leader.
+  let hasElections: Bool
   var lifecycle = Lifecycle.notStarted
   var view = ClusterView()
   /// The number of objects that the current plan has visited.
@@ -146,7 +148,9 @@ public struct ControlComponent: Core, Sendable {
     precondition(
       Set(reconcilers.map(\.name)).count == reconcilers.count, "a reconciler's name is its own")
     self.configuration = configuration
-    isInColdStandby = configuration.isColdStandby && reconcilers.contains(where: \.electsLeader)
+    let hasElections = reconcilers.contains(where: \.electsLeader)
+    self.hasElections = hasElections
+    isInColdStandby = configuration.isColdStandby && hasElections
     session = SessionLease(seconds: configuration.leaseSeconds)
     quarantine = KeyQuarantine(after: configuration.crashes)
     random = PRNG(seed: configuration.entropy)
@@ -155,7 +159,7 @@ public struct ControlComponent: Core, Sendable {
     registry.hasAdmissionRules = configuration.hasAdmissionRules
     let admission = registry.admissionCollections
     var collections = Set(reconcilers.flatMap(\.collections) + admission)
-    if reconcilers.contains(where: \.electsLeader) { collections.insert(.candidates) }
+    if hasElections { collections.insert(.candidates) }
     collections.remove(.customObjects)
     let sorted = collections.sorted()
     self.collections = sorted
@@ -191,10 +195,15 @@ public struct ControlComponent: Core, Sendable {
       configuration.crashContext?.clear()
     }
     if lifecycle == .running {
-      if !mayBufferEvents { applyBufferedEvents() }
+      if !mayBufferEvents() { applyBufferedEvents() }
       runTimers()
-      for index in runners.indices { continueQueueingAllKeys(index) }
-      reconcileQueuedKeys()
+      // A reconciler affects the others only through the store, so idle ones stay idle.
+      var busy: [Int] = []
+      for index in runners.indices where runners[index].prepareWork(at: moment.instant) {
+        busy.append(index)
+      }
+      for index in busy { continueQueueingAllKeys(index) }
+      reconcileQueuedKeys(of: busy)
       configuration.crashContext?.clear()
       sendWarnings()
     }
@@ -313,13 +322,13 @@ public struct ControlComponent: Core, Sendable {
 
   private mutating func runTimers() {
     for index in informers.indices {
-      performInformerAction(index, informers[index].dueAction(now: now.instant))
+      guard let action = informers[index].dueAction(now: now.instant) else { continue }
+      performInformerAction(index, action)
     }
     runElectionTimers()
     if needsEventLease, let grant = eventLease.nextGrantCall(now: now.instant) {
       sendStoreCall(grant, for: .eventLease)
     }
-    for index in runners.indices { runners[index].queue.fireDueTimers(now.instant) }
   }
 
   /// Requests a wakeup for the earliest deadline, unless an earlier one is already scheduled.
@@ -327,16 +336,10 @@ public struct ControlComponent: Core, Sendable {
     guard lifecycle == .running else { return }
     var due: [Instant] = informers.compactMap(\.nextDue)
     for index in runners.indices {
-      if let at = runners[index].election?.nextDeadline { due.append(at) }
-      if let at = runners[index].queue.nextDue { due.append(at) }
-      // Wake up immediately if keys are left in the queue, or are still to be queued.
-      if runners[index].canStartReconcile(commitsMax: configuration.commitsMax)
-        || runners[index].isQueueingAllKeys
-      {
-        due.append(now.instant)
-      }
+      runners[index].appendDeadlines(
+        to: &due, now: now.instant, commitsMax: configuration.commitsMax)
     }
-    if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
+    if hasElections, let at = session.nextDue { due.append(at) }
     if !bufferedEvents.isEmpty { due.append(bufferedEvents.flushTime) }
     if needsEventLease, let at = eventLease.nextDeadline { due.append(at) }
     if let wakeAt, wakeAt <= now.instant { self.wakeAt = nil }

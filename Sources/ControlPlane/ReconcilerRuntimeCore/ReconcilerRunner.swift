@@ -7,8 +7,16 @@ import Registry
 import Schemas
 
 /// The runtime state of one reconciler: its work queue, leader election and plans in progress.
+///
+/// A nonmutating call on an array element copies the element, and this one is large. Values that
+/// are read often are therefore stored, and methods that are called often are `mutating`.
 struct ReconcilerRunner: Sendable {
   let reconciler: any Reconciler
+  let name: String
+  let electsLeader: Bool
+  /// The field manager for the reconciler's writes. The registry fills in the API version and the
+  /// subresource for each write.
+  let fieldManager: FieldManager
   /// Converts the reconciler's steps to transactions, with the reconciler as the writer.
   var registry: ObjectRegistry
   /// The client name that the cluster history shows for the reconciler's writes.
@@ -41,6 +49,9 @@ struct ReconcilerRunner: Sendable {
     _ reconciler: any Reconciler, registry: ObjectRegistry, informers: [Int], informerCount: Int
   ) {
     self.reconciler = reconciler
+    name = reconciler.name
+    electsLeader = reconciler.electsLeader
+    fieldManager = FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
     self.registry = registry
     client = WriteOrigin.clientName(ofController: reconciler.name)
     self.informers = informers
@@ -48,29 +59,35 @@ struct ReconcilerRunner: Sendable {
     election = reconciler.electsLeader ? .waiting(until: nil) : nil
   }
 
-  var name: String { reconciler.name }
-  var electsLeader: Bool { reconciler.electsLeader }
-
-  /// The field manager for the reconciler's writes. The registry fills in the API version and the
-  /// subresource for each write.
-  var fieldManager: FieldManager {
-    FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
-  }
-
-  func canStartReconcile(commitsMax: Int) -> Bool {
+  private func canStartReconcile(commitsMax: Int) -> Bool {
     isActive && queue.depth > 0 && inFlight < commitsMax
   }
 
-  var isQueueingAllKeys: Bool { !objectsToQueue.isEmpty || !collectionsToQueue.isEmpty }
-
-  /// Whether no key is ready, due or still to be queued, and no write is in flight.
-  func isIdle(at now: Instant) -> Bool {
-    queue.depth == 0 && inFlight == 0 && !isQueueingAllKeys
-      && queue.nextDue.map { $0 > now } ?? true
+  mutating func isQueueingAllKeys() -> Bool {
+    !objectsToQueue.isEmpty || !collectionsToQueue.isEmpty
   }
 
-  // The next two methods are called for every reconciler in each event loop iteration. They mutate
-  // the runner in place, because access from outside would copy the whole value.
+  /// Whether no key is ready, due or still to be queued, and no write is in flight.
+  mutating func isIdle(at now: Instant) -> Bool {
+    guard queue.depth == 0, inFlight == 0, !isQueueingAllKeys() else { return false }
+    return queue.nextDue.map { $0 > now } ?? true
+  }
+
+  /// Queues the keys that are due. Returns whether there are keys to queue or to reconcile, or
+  /// steps to send.
+  mutating func prepareWork(at now: Instant) -> Bool {
+    queue.fireDueTimers(now)
+    if queue.depth > 0 || !unsent.isEmpty { return true }
+    return isQueueingAllKeys()
+  }
+
+  /// Appends the times at which the runner needs a call of `step`.
+  mutating func appendDeadlines(to deadlines: inout [Instant], now: Instant, commitsMax: Int) {
+    if let deadline = election?.nextDeadline { deadlines.append(deadline) }
+    if let deadline = queue.nextDue { deadlines.append(deadline) }
+    // Wake up immediately if keys are still to be queued, or are left in the queue.
+    if isQueueingAllKeys() || canStartReconcile(commitsMax: commitsMax) { deadlines.append(now) }
+  }
 
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
     canStartReconcile(commitsMax: commitsMax) ? queue.dequeue() : nil
