@@ -66,8 +66,11 @@ extension ControlComponent {
     for index in busyRunners {
       let unsent = runners[index].drainKeysWithUnsentSteps()
       guard !unsent.isEmpty else { continue }
-      for key in unsent { sendReadySteps(index, key) }
-      runners[index].unsent = unsent.filter { runners[index][run: $0]?.steps.isEmpty == false }
+      for key in unsent {
+        guard var run = runners[index].runs.removeValue(forKey: key) else { continue }
+        continuePlan(&run, index, key)
+      }
+      runners[index].restoreKeysWithUnsentSteps(from: unsent)
     }
     // Reconcilers run round-robin, and each round is completed, so that none is starved.
     var isIdle = false
@@ -93,7 +96,7 @@ extension ControlComponent {
       context.externalCallOutcome = keyState.externalCallOutcome
     }
     context.plantedBug = configuration.plantedBug
-    view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
+    updateSyncedRevision(for: index)
     // The index is moved out, so that the reconciler mutates it without a copy.
     context.index = runners[index].viewIndex.take()
     scannedObjectCount.withLock { $0 = 0 }
@@ -113,10 +116,18 @@ extension ControlComponent {
         requireInformerRevision(informer, awaited)
       }
     }
-    runners[index][run: key] = run
-    sendReadySteps(index, key)
-    if runners[index][run: key]?.steps.isEmpty == false { runners[index].unsent.append(key) }
+    continuePlan(&run, index, key)
+    if !run.steps.isEmpty { runners[index].unsent.append(key) }
     return plan.steps.count
+  }
+
+  /// Sets the cache's `syncedRevision` to the lowest revision among a reconciler's informers.
+  private mutating func updateSyncedRevision(for index: Int) {
+    var lowest: Int64?
+    for informer in runners[index].informers {
+      lowest = min(lowest ?? .max, informers[informer].revision)
+    }
+    view.syncedRevision = lowest ?? 0
   }
 
   private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext)
@@ -132,10 +143,16 @@ extension ControlComponent {
     return runners[index].reconciler.reconcile(key, in: view, context: &context)
   }
 
-  /// Sends the steps of a plan that may be sent now, and finishes the plan if none are left.
-  private mutating func sendReadySteps(_ index: Int, _ key: WorkKey) {
-    while runners[index].inFlight < configuration.commitsMax, var run = runners[index][run: key],
-      run.maySend, let step = run.steps.first
+  /// Sends the steps of a plan that may be sent now, and then finishes the plan or stores it in
+  /// the runner. Most plans have no steps, and are never stored.
+  private mutating func continuePlan(_ run: inout PlanExecution, _ index: Int, _ key: WorkKey) {
+    repeat { sendReadySteps(&run, index, key) } while reportRejection(&run, index, key)
+    if run.isFinished { finishPlan(run, index, key) } else { runners[index].runs[key] = run }
+  }
+
+  private mutating func sendReadySteps(_ run: inout PlanExecution, _ index: Int, _ key: WorkKey) {
+    while runners[index].inFlight < configuration.commitsMax, run.maySend,
+      let step = run.steps.first
     {
       var lease: Int64 = 0
       if step.event != nil {
@@ -152,20 +169,16 @@ extension ControlComponent {
       }
       do throws(WriteRejection) {
         let transaction = try buildTransaction(step, &run, of: index)
-        runners[index][run: key] = run
-        if !transaction.writes.isEmpty { commit(index, key, transaction, eventLease: lease) }
+        if transaction.writes.isEmpty { continue }
+        commit(transaction, in: &run, index, key, eventLease: lease)
       } catch {
         if case .needsAPIServer = error {
-          runners[index][run: key] = run
-          delegateAdmission(step, for: key, of: index)
+          delegateAdmission(step, in: &run, for: key, of: index)
         } else {
           recordRejection(error, in: &run, of: index)
-          runners[index][run: key] = run
         }
       }
     }
-    if reportRejection(index, key) { return sendReadySteps(index, key) }
-    finishPlanIfDone(index, key)
   }
 
   mutating func recordRejection(
@@ -180,16 +193,15 @@ extension ControlComponent {
   }
 
   /// Lets the reconciler report a rejected write. Returns false if there is nothing to write.
-  private mutating func reportRejection(_ index: Int, _ key: WorkKey) -> Bool {
-    guard var run = runners[index][run: key], let rejection = run.nextUnreportedRejection() else {
-      return false
-    }
-    view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
+  private mutating func reportRejection(
+    _ run: inout PlanExecution, _ index: Int, _ key: WorkKey
+  ) -> Bool {
+    guard let rejection = run.nextUnreportedRejection() else { return false }
+    updateSyncedRevision(for: index)
     recordCrashAttribution(key, in: index)
     let plan = runners[index].reconciler.reportRejection(
       rejection, of: key, in: view, context: &run.context)
     run.startRejectionReport(with: plan)
-    runners[index][run: key] = run
     if !plan.steps.isEmpty { runners[index].unsent.append(key) }
     return !plan.steps.isEmpty
   }
@@ -219,7 +231,8 @@ extension ControlComponent {
   }
 
   private mutating func commit(
-    _ index: Int, _ key: WorkKey, _ transaction: ObjectTransaction, eventLease: Int64
+    _ transaction: ObjectTransaction, in run: inout PlanExecution, _ index: Int, _ key: WorkKey,
+    eventLease: Int64
   ) {
     let fence = leaderFence(of: index)
     var request = makeTxnRequest(index, transaction, fence: fence, eventLease: eventLease)
@@ -240,11 +253,11 @@ extension ControlComponent {
         )
       }
       runners[index].counters.rejections += 1
-      runners[index][run: key]?.recordStepFailure()
+      run.recordStepFailure()
       return
     }
     runners[index].inFlight += 1
-    runners[index][run: key]?.inFlight += 1
+    run.inFlight += 1
     let ticket = pipeline.rebaseSharedUpdates(&request, of: transaction, in: view)
     let commit = InFlightCommit(
       reconciler: index, term: runners[index].term, key: key, fence: fence,
@@ -253,13 +266,16 @@ extension ControlComponent {
     sendStoreCall(.txn(request), for: .commit(commit))
   }
 
-  private func makeTxnRequest(
+  private mutating func makeTxnRequest(
     _ index: Int, _ transaction: ObjectTransaction, fence: LeaderFence?, eventLease: Int64
   ) -> TxnRequest {
     var request = TxnRequest()
-    if let fence {
+    if let fence, let cached = runners[index].fencedRequest, cached.fence == fence {
+      request = cached.request
+    } else if let fence {
       request.compare = fenceCompares(of: fence, runners[index].name)
       request.failure = [ElectionKeys(runners[index].name).readCandidates]
+      runners[index].fencedRequest = (fence, request)
     }
     let plain = transaction.txnRequest(eventLease: eventLease)
     request.compare += plain.compare
@@ -291,9 +307,9 @@ extension ControlComponent {
     let isFenced = isRejectedByFence(commit, result)
     updateCounters(result, isFenced: isFenced, for: index)
     // Ignore a commit from an earlier leadership term, because it compared the old election key.
-    guard commit.term == runners[index].term, var run = runners[index][run: commit.key] else {
-      return
-    }
+    guard commit.term == runners[index].term,
+      var run = runners[index].runs.removeValue(forKey: commit.key)
+    else { return }
     runners[index].inFlight -= 1
     run.inFlight -= 1
     switch result {
@@ -330,8 +346,7 @@ extension ControlComponent {
       if let fence = commit.fence { return stepDown(index, created: fence.created) }
       run.abort()
     }
-    runners[index][run: commit.key] = run
-    sendReadySteps(index, commit.key)
+    continuePlan(&run, index, commit.key)
   }
 
   private mutating func updateCounters(_ result: StoreResult, isFenced: Bool, for index: Int) {
@@ -372,10 +387,9 @@ extension ControlComponent {
     }
   }
 
-  private mutating func finishPlanIfDone(_ index: Int, _ key: WorkKey) {
-    guard let run = runners[index][run: key], run.isFinished else { return }
-    recordCrashAttribution(key, in: index)
-    runners[index][run: key] = nil
+  private mutating func finishPlan(_ run: PlanExecution, _ index: Int, _ key: WorkKey) {
+    // The delay is the only value from the reconciler that could cause a crash here.
+    if run.requeueAfter != nil { recordCrashAttribution(key, in: index) }
     if !run.hasFailed { runners[index].saveState(run.context, for: key) }
     // An informer may already have reached the revision.
     let needs = run.awaitedRevisions.filter { informers[$0.informer].revision < $0.revision }

@@ -12,13 +12,15 @@ public struct RemoteAdmissionRequestID: Hashable, Sendable {
 /// Sends a plan's `WriteStep`s to an API server for admission. Each counts as a Txn in flight, so a
 /// sequential plan waits for it. Once admitted, it is committed next, like any other.
 extension ControlComponent {
-  mutating func delegateAdmission(_ step: WriteStep, for key: WorkKey, of index: Int) {
+  mutating func delegateAdmission(
+    _ step: WriteStep, in run: inout PlanExecution, for key: WorkKey, of index: Int
+  ) {
     runners[index].inFlight += 1
-    runners[index][run: key]?.inFlight += 1
+    run.inFlight += 1
     let ticket = RemoteAdmissionRequestID(
       reconciler: index, term: runners[index].term, key: key, step: step)
     let delegated = DelegatedAdmissionRequest(
-      step, of: runners[index].registry, manager: runners[index][run: key]?.context.manager)
+      step, of: runners[index].registry, manager: run.context.manager)
     emit(.delegate(ticket, delegated))
   }
 
@@ -26,7 +28,7 @@ extension ControlComponent {
     _ ticket: RemoteAdmissionRequestID, _ outcome: DelegatedAdmissionRequest.AdmissionOutcome
   ) {
     let (index, key) = (ticket.reconciler, ticket.key)
-    guard ticket.term == runners[index].term, var run = runners[index][run: key] else { return }
+    guard ticket.term == runners[index].term, var run = runners[index].runs[key] else { return }
     runners[index].inFlight -= 1
     run.inFlight -= 1
     switch outcome {
@@ -39,7 +41,7 @@ extension ControlComponent {
       run.recordStepFailure()
     case .rejected(let rejection): recordRejection(rejection, in: &run, of: index)
     }
-    runners[index][run: key] = run
+    runners[index].runs[key] = run
     // `reconcileQueuedKeys` sends the plan's remaining writes or finishes it in this iteration.
     if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }

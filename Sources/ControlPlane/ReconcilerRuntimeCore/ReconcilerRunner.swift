@@ -30,7 +30,8 @@ struct ReconcilerRunner: Sendable {
   private(set) var isActive = false
   /// Incremented on each deactivation, so that responses to earlier requests are ignored.
   private(set) var term: UInt64 = 0
-  private var runs: [WorkKey: PlanExecution] = [:]
+  /// The plans that wait to send a step or for a response.
+  var runs: [WorkKey: PlanExecution] = [:]
   /// The keys whose plans have unsent steps, in planning order.
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
@@ -42,6 +43,8 @@ struct ReconcilerRunner: Sendable {
   /// collection, and the collections that follow it.
   var objectsToQueue: ArraySlice<StoredObject> = []
   var collectionsToQueue: ArraySlice<KeyCollection> = []
+  /// The leadership compares and the failure branch that all transactions with this fence share.
+  @IndirectOptional var fencedRequest: (fence: LeaderFence, request: TxnRequest)?
   var inFlight = 0
   var counters = ReconcilerStatus.Counters()
 
@@ -99,6 +102,12 @@ struct ReconcilerRunner: Sendable {
     return unsent
   }
 
+  /// Replaces `unsent` with those of the keys whose plans still have unsent steps.
+  mutating func restoreKeysWithUnsentSteps(from keys: [WorkKey]) {
+    unsent = []
+    for key in keys where runs[key]?.steps.isEmpty == false { unsent.append(key) }
+  }
+
   mutating func activate(on view: ClusterView) {
     isActive = true
     viewIndex = reconciler.makeIndex(of: view)
@@ -120,11 +129,6 @@ struct ReconcilerRunner: Sendable {
   mutating func shutDown() {
     deactivate()
     if election != nil { election = .waiting(until: nil) }
-  }
-
-  subscript(run key: WorkKey) -> PlanExecution? {
-    @inline(__always) get { runs[key] }
-    _modify { yield &runs[key] }
   }
 
   var status: ReconcilerStatus {
