@@ -46,7 +46,12 @@ extension ClusterView {
   /// Returns the last revision that changed the key or its source; 0 if neither exists.
   public func revision(of key: WorkKey) -> Int64 {
     guard case .key(let key) = key else { return 0 }
-    let own = self[key]?.modRevision ?? 0
+    return revision(of: key, cachedAs: self[key])
+  }
+
+  /// Like `revision(of:)`, for a caller that has already looked up the key.
+  public func revision(of key: StoreKey, cachedAs cached: StoredObject?) -> Int64 {
+    let own = cached?.modRevision ?? 0
     switch key {
     case .object: return own
     // This avoids a second lookup of the pod, by its key.
@@ -61,7 +66,13 @@ extension ClusterView {
   /// a crash is quarantined.
   public func recordKeyForCrashReport(_ key: WorkKey) {
     guard let reader else { return }
+    guard case .key(let key) = key else {
+      return reader.crashContext.setCurrentWork(
+        reconciler: reader.name, key: Bytes(key.text), revision: 0)
+    }
+    let cached = self[key]
     reader.crashContext.setCurrentWork(
-      reconciler: reader.name, key: key.text, revision: revision(of: key))
+      reconciler: reader.name, key: cached?.keyBytes ?? key.bytes,
+      revision: revision(of: key, cachedAs: cached))
   }
 }

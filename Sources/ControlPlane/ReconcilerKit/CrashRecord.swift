@@ -20,8 +20,15 @@ public struct CrashRecord: Equatable, Sendable {
 }
 
 extension CrashContext {
-  public func setCurrentWork(reconciler: String, key: String, revision: Int64) {
-    set("reconciler", reconciler, "revision", String(revision), "key", key)
+  /// Describes the work without allocating, because it is called for each reader of each change.
+  public func setCurrentWork(reconciler: String, key: Bytes, revision: Int64) {
+    clear()
+    append("reconciler")
+    append(reconciler)
+    append("revision")
+    append(String(revision))
+    append("key")
+    append(utf8: key)
   }
 }
 

@@ -19,7 +19,7 @@ extension ControlComponent {
   ) -> (old: StoredObject?, new: StoredObject?) {
     guard let value = change.value else { return (view.remove(key), nil) }
     configuration.crashContext?.setCurrentWork(
-      reconciler: KeyQuarantine.informer, key: change.key.text, revision: value.modRevision)
+      reconciler: KeyQuarantine.informer, key: change.key, revision: value.modRevision)
     guard let new = decodeObject(value, at: key) else { return (view.remove(key), nil) }
     return (view.put(new, at: now.wall), new)
   }

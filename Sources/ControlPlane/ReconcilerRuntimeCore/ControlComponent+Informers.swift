@@ -152,11 +152,10 @@ extension ControlComponent {
       }
       let isUnreadable = change.value != nil && new == nil
       let crashContext = configuration.crashContext
-      let (text, revision) =
-        crashContext == nil ? ("", 0) : (change.key.text, view.revision(of: .key(key)))
+      let revision = crashContext == nil ? 0 : view.revision(of: key, cachedAs: new)
       for reader in readers[index] where runners[reader].isActive {
         crashContext?.setCurrentWork(
-          reconciler: runners[reader].name, key: text, revision: revision)
+          reconciler: runners[reader].name, key: change.key, revision: revision)
         var keys = notifyReconciler(reader, of: key, old: old, new: new)
         if isUnreadable, case .object(let key) = key {
           keys += runners[reader].reconciler.affectedKeys(unreadable: key, in: view)

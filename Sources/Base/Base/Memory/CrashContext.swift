@@ -10,6 +10,9 @@
   /// The seconds of CPU time that the described work has used. A signal handler counts them.
   @unsafe public let seconds: UnsafeMutablePointer<Int32>
 
+  /// The length of the description.
+  private var count = 0
+
   // Safety: the buffer has `bytesMax + 1` bytes and lives as long as this object.
   public init() {
     unsafe buffer = .allocate(capacity: Self.bytesMax + 1)
@@ -24,25 +27,43 @@
 
   /// Sets the description to `parts`, separated by spaces. Control characters become `?`.
   public func set(_ parts: String...) {
-    var count = 0
-    for part in parts where count < Self.bytesMax {
-      if count > 0 {
-        unsafe buffer[count] = UInt8(ascii: " ")
-        count += 1
-      }
-      let bytes = part.utf8.span
-      let length = min(bytes.count, Self.bytesMax - count)
-      let destination = unsafe buffer + count
-      for index in 0..<length {
-        unsafe destination[index] = bytes[index] < 0x20 ? UInt8(ascii: "?") : bytes[index]
-      }
-      count += length
+    clear()
+    for part in parts { append(part) }
+  }
+
+  /// Adds a part to the description, in the same way as `set`.
+  public func append(_ part: String) {
+    // Safety: the bytes are copied while the borrowed buffer is valid.
+    var part = part
+    part.withUTF8 { unsafe append(bytes: UnsafeRawBufferPointer($0)) }
+  }
+
+  /// Adds a part that is UTF-8 text.
+  public func append(utf8 part: Bytes) {
+    // Safety: the bytes are copied while the borrowed buffer is valid.
+    unsafe part.withUnsafeBytes { unsafe append(bytes: $0) }
+  }
+
+  // Safety: at most `bytesMax` bytes and the terminator are written.
+  private func append(bytes: UnsafeRawBufferPointer) {
+    var start = count
+    guard start < Self.bytesMax else { return }
+    if start > 0 {
+      unsafe buffer[start] = UInt8(ascii: " ")
+      start += 1
     }
-    unsafe buffer[count] = 0
-    unsafe seconds.pointee = 0
+    let length = min(bytes.count, Self.bytesMax - start)
+    let destination = unsafe buffer + start
+    for index in 0..<length {
+      let byte = unsafe bytes[index]
+      unsafe destination[index] = byte < 0x20 ? UInt8(ascii: "?") : byte
+    }
+    unsafe destination[length] = 0
+    count = start + length
   }
 
   public func clear() {
+    count = 0
     unsafe buffer[0] = 0
     unsafe seconds.pointee = 0
   }
