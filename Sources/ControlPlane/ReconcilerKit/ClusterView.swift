@@ -8,7 +8,7 @@ public import Schemas
 ///
 /// Results are sorted by store key, so that decisions do not depend on hash order.
 public struct ClusterView: Sendable {
-  private var objects: [StoreKey: StoredObject] = [:]
+  private var objects = ObjectsByKey()
   /// The objects of each collection, except those that `partitions(of:)` returns.
   private var byCollection: [KeyCollection: SortedObjects] = [:]
   @Indirect private var indexes: ClusterViewIndexes = ClusterViewIndexes()
@@ -294,17 +294,16 @@ public struct ClusterView: Sendable {
   /// Inserts or updates an object, and returns the previous one. `time` is when the change was
   /// observed, or nil if it did not come from a watch.
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
-    let bytes = object.keyBytes
-    let old = objects.updateValue(object, forKey: object.key)
+    let old = objects.put(object)
     if let time { recordLeaseRenewal(object, replacing: old, at: time) }
     if isFullyIndexed, case .object(let key) = object.key, key.kind == .event {
-      indexes.eventsByNamespace[key.namespace, default: SortedObjects()].put(object)
+      indexes.eventsByNamespace[key.namespace, default: SortedObjects()].put(object, replacing: old)
     } else if object.key.collection != .nodes {
-      byCollection[object.key.collection, default: SortedObjects()].put(object)
+      byCollection[object.key.collection, default: SortedObjects()].put(object, replacing: old)
     }
     switch object.key {
     case .object(let key):
-      putIntoIndexes(object, bytes, key, replacing: old)
+      putIntoIndexes(object, key, replacing: old)
       indexLabels(from: old, to: object, key)
       admission.update(key, object)
       if key.kind == .customResourceDefinition { types.updateDefinition(key.name, object) }
@@ -312,7 +311,7 @@ public struct ClusterView: Sendable {
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
-      indexes.entriesByNode[node, default: SortedObjects()].put(object)
+      indexes.entriesByNode[node, default: SortedObjects()].put(object, replacing: old)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: object)
@@ -361,41 +360,44 @@ public struct ClusterView: Sendable {
   }
 
   private mutating func putIntoIndexes(
-    _ object: StoredObject, _ bytes: Bytes, _ key: ObjectKey, replacing old: StoredObject?
+    _ object: StoredObject, _ key: ObjectKey, replacing old: StoredObject?
   ) {
     let relations = object.indexFields
-    let oldRelations = old?.indexFields
-    if let oldRelations, indexes.byUID[oldRelations.uid] === old {
-      indexes.byUID[oldRelations.uid] = nil
-    }
+    if let old { removeFromIndexes(old, key, except: relations) }
     if !relations.uid.isEmpty { indexes.byUID[relations.uid] = object }
-    if let owners = oldRelations?.owners,
-      !owners.elementsEqual(relations.owners, by: { $0.uid == $1.uid })
-    {
-      for owner in owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
-    }
     for owner in relations.owners {
-      indexes.byOwner[owner.uid, default: SortedObjects()].put(object)
+      indexes.byOwner[owner.uid, default: SortedObjects()].put(object, replacing: old)
     }
-    if key.kind.isNamespaced {
+    if key.kind.isNamespaced, !relations.isControlled {
       let scope = KindInNamespace(key.kind, key.namespace)
-      if !relations.isControlled {
-        indexes.uncontrolled[scope, default: SortedObjects()].put(object)
-      } else if oldRelations?.isControlled == false {
-        Self.remove(bytes, from: &indexes.uncontrolled, scope)
-      }
+      indexes.uncontrolled[scope, default: SortedObjects()].put(object, replacing: old)
     }
     guard key.kind == .pod else { return }
-    if let job = oldRelations?.trackingJob, job != relations.trackingJob {
-      Self.remove(bytes, from: &indexes.podsByJob, job)
-    }
     if let job = relations.trackingJob {
-      indexes.podsByJob[job, default: SortedObjects()].put(object)
+      indexes.podsByJob[job, default: SortedObjects()].put(object, replacing: old)
     }
-    if let oldRelations, oldRelations.node != relations.node {
-      Self.remove(bytes, from: &indexes.podsByNode, oldRelations.node)
+    indexes.podsByNode[relations.node, default: SortedObjects()].put(object, replacing: old)
+  }
+
+  /// Removes an object from the indexes, except where its next version will replace it.
+  private mutating func removeFromIndexes(
+    _ old: StoredObject, _ key: ObjectKey, except next: ObjectIndexFields?
+  ) {
+    let relations = old.indexFields
+    if relations.uid != next?.uid, indexes.byUID[relations.uid] === old {
+      indexes.byUID[relations.uid] = nil
     }
-    indexes.podsByNode[relations.node, default: SortedObjects()].put(object)
+    if next?.owners.elementsEqual(relations.owners, by: { $0.uid == $1.uid }) != true {
+      for owner in relations.owners { Self.remove(old, from: &indexes.byOwner, owner.uid) }
+    }
+    if key.kind.isNamespaced, !relations.isControlled, next?.isControlled != false {
+      Self.remove(old, from: &indexes.uncontrolled, KindInNamespace(key.kind, key.namespace))
+    }
+    guard key.kind == .pod else { return }
+    if let job = relations.trackingJob, job != next?.trackingJob {
+      Self.remove(old, from: &indexes.podsByJob, job)
+    }
+    if relations.node != next?.node { Self.remove(old, from: &indexes.podsByNode, relations.node) }
   }
 
   private mutating func indexLabels(
@@ -408,43 +410,37 @@ public struct ClusterView: Sendable {
   private mutating func indexGroups(from old: StoredObject?, to new: StoredObject?) {
     guard isFullyIndexed || (new ?? old)?.objectKey?.kind == .service else { return }
     indexes.ingressRecords.update(from: old, to: new)
+    let groups = new.map { IndexedObjectGroup.groups(of: $0) } ?? []
     if let old {
-      for group in IndexedObjectGroup.groups(of: old) {
-        Self.remove(old.keyBytes, from: &indexes.byGroup, group)
+      let oldGroups = IndexedObjectGroup.groups(of: old)
+      if oldGroups != groups {
+        for group in oldGroups { Self.remove(old, from: &indexes.byGroup, group) }
       }
     }
     guard let new else { return }
-    for group in IndexedObjectGroup.groups(of: new) {
-      indexes.byGroup[group, default: SortedObjects()].put(new)
+    for group in groups {
+      indexes.byGroup[group, default: SortedObjects()].put(new, replacing: old)
     }
   }
 
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
-    guard let old = objects.removeValue(forKey: key) else { return nil }
-    let bytes = old.keyBytes
-    byCollection[key.collection]?.remove(bytes)
+    guard let old = objects.remove(key) else { return nil }
+    byCollection[key.collection]?.remove(old)
     switch key {
     case .object(let key):
-      if key.kind == .event { Self.remove(bytes, from: &indexes.eventsByNamespace, key.namespace) }
+      if key.kind == .event { Self.remove(old, from: &indexes.eventsByNamespace, key.namespace) }
       indexLabels(from: old, to: nil, key)
       admission.update(key, nil)
       if key.kind == .customResourceDefinition { types.updateDefinition(key.name, nil) }
-      let relations = old.indexFields
       if key.kind == .lease, key.namespace == Self.nodeLeaseNamespace {
         leaseRenewalTimes[key.name] = nil
       }
-      if key.kind.isNamespaced, !relations.isControlled {
-        Self.remove(bytes, from: &indexes.uncontrolled, KindInNamespace(key.kind, key.namespace))
-      }
-      if indexes.byUID[relations.uid] === old { indexes.byUID[relations.uid] = nil }
-      for owner in relations.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
-      if let job = relations.trackingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
-      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, relations.node) }
+      removeFromIndexes(old, key, except: nil)
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
-      Self.remove(bytes, from: &indexes.entriesByNode, node)
+      Self.remove(old, from: &indexes.entriesByNode, node)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: nil)
@@ -453,9 +449,9 @@ public struct ClusterView: Sendable {
   }
 
   private static func remove<Name>(
-    _ key: Bytes, from index: inout [Name: SortedObjects], _ name: Name
+    _ object: StoredObject, from index: inout [Name: SortedObjects], _ name: Name
   ) {
-    index[name]?.remove(key)
+    index[name]?.remove(object)
     if index[name]?.items.isEmpty == true { index[name] = nil }
   }
 }

@@ -12,6 +12,8 @@ struct ObjectsByLabel: Sendable {
 
   mutating func update(_ key: ObjectKey, from old: StoredObject?, to new: StoredObject?) {
     let (before, after) = (old?.meta.labels ?? [:], new?.meta.labels ?? [:])
+    // Versions of an object usually share the storage of their labels, so this is fast.
+    guard before != after else { return }
     for (name, value) in before where after[name] != value {
       let term = LabelIndexKey(name, value, on: key.kind, in: key.namespace)
       names[term]?.remove(key.name)

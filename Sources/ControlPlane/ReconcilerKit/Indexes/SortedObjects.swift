@@ -5,7 +5,17 @@ import Objects
 struct SortedObjects: Sendable {
   private(set) var items: [StoredObject] = []
 
-  mutating func put(_ object: StoredObject) {
+  /// The length up to which comparing all references is faster than a binary search, which reads
+  /// an object and its key in each iteration.
+  private static let scannedItemsMax = 512
+
+  /// Inserts or replaces an object. `old` is the cache's previous object with the same key, which
+  /// need not be in this list.
+  mutating func put(_ object: StoredObject, replacing old: StoredObject?) {
+    if let old, let index = indexInShortList(of: old) {
+      items[index] = object
+      return
+    }
     let index = lowerBound(of: object.keyBytes)
     if index < items.count, items[index].keyBytes == object.keyBytes {
       items[index] = object
@@ -14,9 +24,15 @@ struct SortedObjects: Sendable {
     }
   }
 
-  mutating func remove(_ key: Bytes) {
-    let index = lowerBound(of: key)
-    if index < items.count, items[index].keyBytes == key { items.remove(at: index) }
+  /// Removes the object that has the same key as this one.
+  mutating func remove(_ object: StoredObject) {
+    let index = indexInShortList(of: object) ?? lowerBound(of: object.keyBytes)
+    if index < items.count, items[index].keyBytes == object.keyBytes { items.remove(at: index) }
+  }
+
+  /// Returns the index of this instance, or nil if it is absent or the list is too long to scan.
+  private func indexInShortList(of object: StoredObject) -> Int? {
+    items.count <= Self.scannedItemsMax ? items.firstIndex { $0 === object } : nil
   }
 
   /// Returns the objects whose key has the prefix. No key contains the byte 0xFF.
