@@ -34,7 +34,8 @@ extension ControlComponent {
     guard key.reportingNode != nil else {
       do throws(UndecodableObjectError) {
         guard PodStorageSharing.applies(to: key) else {
-          return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
+          return try StoredObject(
+            decoding: value, at: key, asText: Self.kindsAsText, sharing: &subtrees)
         }
         var json = try StoredObject.decodeJSON(of: value, at: key, &subtrees)
         podStorageSharing.apply(to: &json, at: key, in: view)

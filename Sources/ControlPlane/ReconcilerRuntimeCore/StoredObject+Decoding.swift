@@ -23,12 +23,13 @@ extension StoredObject {
   }
 
   /// Like `init(decoding:)`, but shares the subtrees that are already in `subtrees`. Objects of the
-  /// kinds in `asText` retain only their text, not a parsed tree.
+  /// kinds in `asText` retain only their text, not a parsed tree. `key` is `kv.key`, if the caller
+  /// has already parsed it.
   public convenience init(
-    decoding kv: KeyValue, keepsText: Bool = false, asText kinds: Set<Kind> = [],
-    sharing subtrees: inout SubtreeInterner
+    decoding kv: KeyValue, at key: StoreKey? = nil, keepsText: Bool = false,
+    asText kinds: Set<Kind> = [], sharing subtrees: inout SubtreeInterner
   ) throws(UndecodableObjectError) {
-    guard let key = StoreKey(kv.key) else { throw .unknownKey }
+    guard let key = key ?? StoreKey(kv.key) else { throw .unknownKey }
     let isTextOnly = Self.shouldKeepAsText(key, kv.value, kinds)
     let keepsValue = keepsText || isTextOnly || key.collection == .network
     self.init(

@@ -16,6 +16,8 @@ public struct Kind: Sendable {
     let isNamespaced: Bool
     let isCustom: Bool
     let directory: String
+    /// The hash of `directory`, which distinguishes most kinds without comparing strings.
+    let directoryHash: Int
     let definition: (any KindDefinition)?
 
     init(
@@ -31,6 +33,7 @@ public struct Kind: Sendable {
       apiVersion = group.isEmpty ? version : "\(group)/\(version)"
       isNamespaced = namespaced
       directory = isCustom ? "\(group)/\(plural)" : plural
+      directoryHash = directory.hashValue
     }
   }
 
@@ -81,10 +84,11 @@ public protocol KindDefinition: AnyObject, Sendable {}
 extension Kind: Hashable, Comparable {
   public static func == (left: Kind, right: Kind) -> Bool {
     left.storage === right.storage
-      || left.directory == right.directory && (left.isCustom || left.name == right.name)
+      || left.storage.directoryHash == right.storage.directoryHash
+        && left.directory == right.directory && (left.isCustom || left.name == right.name)
   }
 
-  public func hash(into hasher: inout Hasher) { hasher.combine(directory) }
+  public func hash(into hasher: inout Hasher) { hasher.combine(storage.directoryHash) }
 
   public static func < (left: Kind, right: Kind) -> Bool {
     left != right && (left.directory, left.name) < (right.directory, right.name)

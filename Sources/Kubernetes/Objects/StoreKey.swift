@@ -115,8 +115,13 @@ extension StoreKey {
     }
     guard parts.count >= 4, parts[0].isEmpty, !parts[2].isEmpty else { return nil }
     switch parts[1] {
-    case "registry": self.init(registry: Array(parts.dropFirst(2)))
-    case "nodes": self.init(node: parts[2], Array(parts.dropFirst(3)))
+    case "registry":
+      parts.removeFirst(2)
+      self.init(registry: parts)
+    case "nodes":
+      let node = parts[2]
+      parts.removeFirst(3)
+      self.init(node: node, parts)
     case "election":
       guard parts.count == 4, parts[3].utf8.count == 16, let lease = UInt64(parts[3], radix: 16)
       else { return nil }
