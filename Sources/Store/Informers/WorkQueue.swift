@@ -141,8 +141,10 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     guard let index = entries.index(forKey: key), entries.values[index].state == .queued else {
       preconditionFailure("a ready key is queued")
     }
-    // This cancels the timer, because the new plan sets its own requeue time.
-    entries.values[index] = TrackedKey(state: .planning, failures: entries.values[index].failures)
+    entries.values[index].state = .planning
+    entries.values[index].isDirty = false
+    // Cancel the timer, because the new plan sets its own requeue time.
+    entries.values[index].timer = nil
     return key
   }
 
