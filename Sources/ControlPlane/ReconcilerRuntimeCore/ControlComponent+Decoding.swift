@@ -19,7 +19,7 @@ extension ControlComponent {
   ) -> (old: StoredObject?, new: StoredObject?) {
     guard let value = change.value else { return (view.remove(key), nil) }
     configuration.crashContext?.setCurrentWork(
-      reconciler: KeyQuarantine.informer, key: change.key.text, revision: value.modRevision)
+      reconciler: KeyQuarantine.informer, key: change.key, revision: value.modRevision)
     guard let new = decodeObject(value, at: key) else { return (view.remove(key), nil) }
     return (view.put(new, at: now.wall), new)
   }
@@ -34,7 +34,8 @@ extension ControlComponent {
     guard key.reportingNode != nil else {
       do throws(UndecodableObjectError) {
         guard PodStorageSharing.applies(to: key) else {
-          return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
+          return try StoredObject(
+            decoding: value, at: key, asText: Self.kindsAsText, sharing: &subtrees)
         }
         var json = try StoredObject.decodeJSON(of: value, at: key, &subtrees)
         podStorageSharing.apply(to: &json, at: key, in: view)
