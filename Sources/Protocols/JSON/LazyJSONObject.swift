@@ -1,4 +1,4 @@
-import Base
+public import Base
 
 /// A JSON object that is held as its text, and parsed when a member is first read.
 ///
@@ -38,6 +38,13 @@ final class LazyJSONObject: Sendable {
 /// Fast paths for objects that are stored as text. They return the same results for other objects,
 /// but more slowly.
 extension JSONObject {
+  /// Creates an object that is held as this text. Returns nil unless the text is compact and
+  /// supported by `JSONMemberOffsets`.
+  public init?(compactText text: Bytes) {
+    guard let encoded = LazyJSONObject(compact: text) else { return nil }
+    self.init(encoded)
+  }
+
   /// An equal object, held as text if possible. Use it for an object that is written many times.
   public var withText: JSONObject {
     guard encoded == nil else { return self }

@@ -219,6 +219,26 @@ extension FieldSet {
     return JSONObject(distinct: members)
   }
 
+  /// The same as `json`, but held as text if possible, so that no tree is built.
+  var compactJSON: JSONObject {
+    var buffer = ByteBuffer(capacity: 512)
+    write(into: &buffer)
+    return JSONObject(compactText: buffer.take()) ?? json
+  }
+
+  /// Writes `json` as compact text.
+  func write(into buffer: inout ByteBuffer, isMember: Bool = false) {
+    buffer.write(UInt8(ascii: "{"))
+    if isMember && !isEmpty { buffer.write(#"".":{},"#) }
+    for index in nodes.indices {
+      if index > 0 { buffer.write(UInt8(ascii: ",")) }
+      nodes[index].element.writeMemberName(into: &buffer)
+      buffer.write(UInt8(ascii: ":"))
+      nodes[index].children.write(into: &buffer, isMember: nodes[index].isMember)
+    }
+    buffer.write(UInt8(ascii: "}"))
+  }
+
   /// Parses a `fieldsV1`. Throws for input that Kubernetes' decoder rejects.
   public init(_ json: JSONObject) throws(FieldSetError) {
     var nodes: [Node] = []

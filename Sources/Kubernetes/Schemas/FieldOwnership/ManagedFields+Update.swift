@@ -67,15 +67,15 @@ extension ManagedFields {
     let comparison = Self.comparison(from: old, to: new, of: kind, manager.subresource)
     guard !comparison.isEmpty else { return false }
     let affected = comparison.changed.union(comparison.removed)
-    for entryIndex in entries.indices { entries[entryIndex].remove(affected) }
     let acquired = comparison.changed.subtracting(Self.unowned)
-    if !acquired.isEmpty {
-      let entryIndex = entryIndex(of: manager) ?? entries.count
-      if entryIndex == entries.count {
-        entries.append(Entry(manager: manager, time: nil, fields: FieldSet()))
-      }
-      entries[entryIndex].fields = entries[entryIndex].fields.union(acquired)
-      entries[entryIndex].time = now.rfc3339
+    let writerIndex = acquired.isEmpty ? nil : entryIndex(of: manager)
+    let removal = FieldSetEdit(removing: affected)
+    for index in entries.indices where index != writerIndex { entries[index].apply(removal) }
+    if let writerIndex {
+      entries[writerIndex].apply(FieldSetEdit(removing: affected, adding: acquired))
+      entries[writerIndex].time = now.rfc3339
+    } else if !acquired.isEmpty {
+      entries.append(Entry(manager: manager, time: now.rfc3339, fields: acquired))
     }
     entries.removeAll(where: \.isEmpty)
     mergeOldestUpdates()

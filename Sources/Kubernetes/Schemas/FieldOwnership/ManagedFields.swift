@@ -164,14 +164,18 @@ extension ManagedFields.Entry {
   private var text: JSONObject {
     switch storage {
     case .text(let text): text
-    case .fields(let fields): fields.json
+    case .fields(let fields): fields.compactJSON
     }
   }
 
-  /// Removes these paths. An entry that has none of them stays unparsed.
-  mutating func remove(_ paths: FieldSet) {
-    if case .text(let text) = storage, Self.containsNone(paths, text) { return }
-    fields = fields.subtracting(paths)
+  /// Edits the entry's fields. An entry that the edit does not affect stays unparsed.
+  mutating func apply(_ edit: FieldSetEdit) {
+    switch storage {
+    case .fields(let fields): storage = .fields(edit.applied(to: fields))
+    case .text(let text):
+      if edit.added.isEmpty, Self.containsNone(edit.removed, text) { return }
+      storage = .text(edit.applied(toStored: text))
+    }
   }
 
   /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the

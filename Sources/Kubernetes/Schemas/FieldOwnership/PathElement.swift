@@ -132,6 +132,21 @@ extension PathElement {
     }
   }
 
+  /// Writes `memberName` as a JSON string.
+  func writeMemberName(into buffer: inout ByteBuffer) {
+    // Most names need no escaping, and can be written without building a string.
+    guard case .field(let name) = self, !Self.needsEscaping(name) else {
+      return buffer.write(jsonString: memberName)
+    }
+    buffer.write("\"f:")
+    buffer.write(name)
+    buffer.write(UInt8(ascii: "\""))
+  }
+
+  private static func needsEscaping(_ name: String) -> Bool {
+    name.utf8.span.containsAny { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
+  }
+
   private static func memberName(ofKey fields: [KeyField]) -> String {
     var buffer = ByteBuffer(capacity: 64)
     buffer.write("k:")
