@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// The fields that a write changes or removes (structured-merge-diff Compare).
@@ -75,25 +76,30 @@ private struct ValueComparer {
     of rest: MergeSchema
   ) -> Difference {
     var parts = DifferenceCollector()
+    var keptCount = 0
     for member in new.members {
       let before = old[member.name]
+      if before != nil { keptCount += 1 }
       guard before != member.value else { continue }
       let shape = fields?.mergeSchema(of: member.name) ?? rest
-      parts.add(.field(member.name), compare(before, member.value, shape))
+      parts.add(.field(member.name), compareUnequal(before, member.value, shape))
     }
+    guard keptCount < old.count else { return parts.difference }
     for member in old.members where new[member.name] == nil {
       let shape = fields?.mergeSchema(of: member.name) ?? rest
-      parts.add(.field(member.name), compare(member.value, nil, shape))
+      parts.add(.field(member.name), compareUnequal(member.value, nil, shape))
     }
     return parts.difference
   }
 
-  private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema) -> Difference {
+  /// Compares two values that differ. Callers check equality first, which needs no schema and is
+  /// enough for most of an object.
+  private func compareUnequal(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeSchema)
+    -> Difference
+  {
     if case .none = old, let new {
       return Difference(isChanged: true, changed: addedFields(below: new, shape))
     }
-    // Most of an object is unchanged, which an equality check detects without a traversal.
-    guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     if isEmpty { return compareLeaves(old, new) }
     guard let children = commonChildSchemas(old, new, shape) else {
@@ -123,15 +129,20 @@ private struct ValueComparer {
     var nodes: [FieldSet.Node] = []
     switch (walker.childSchemas(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
-      nodes = object.members.map { member in
-        var node = FieldSet.Node(.field(member.name), isMember: true)
+      let members = object.members
+      nodes.reserveCapacity(members.count)
+      // Sorting the positions by name is cheaper than sorting the nodes.
+      var positions = Array(members.indices)
+      positions.sort { members[$0].name.compareBytes(to: members[$1].name) < 0 }
+      for position in positions {
+        let member = members[position]
+        var children = FieldSet()
         switch member.value {
         case .null, .bool, .number, .string: break
         case .array, .object:
-          let shape = fields?.mergeSchema(of: member.name) ?? rest
-          node.children = addedFields(below: member.value, shape)
+          children = addedFields(below: member.value, fields?.mergeSchema(of: member.name) ?? rest)
         }
-        return node
+        nodes.append(FieldSet.Node(.field(member.name), isMember: true, children: children))
       }
     case (.elements(let keys, let shape), .array(let values)):
       var elements = walker.elements(values, keys: keys)
@@ -183,20 +194,37 @@ private struct ValueComparer {
     _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeSchema.ListMapKey]?,
     _ element: MergeSchema
   ) -> Difference {
-    var before = walker.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
-    var after = walker.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
+    var (before, after) = (walker.elements(old, keys: keys), walker.elements(new, keys: keys))
+    before.sort { $0.path < $1.path }
+    after.sort { $0.path < $1.path }
     var parts = DifferenceCollector()
-    while var path = (before.first ?? after.first)?.path {
-      if let other = after.first?.path { path = min(path, other) }
-      let (old, new) = (before.prefix { $0.path == path }, after.prefix { $0.path == path })
-      (before, after) = (before.dropFirst(old.count), after.dropFirst(new.count))
-      if old.count <= 1, new.count <= 1 {
-        parts.add(path, compare(old.first?.value, new.first?.value, element))
-      } else if old.map(\.value) != new.map(\.value) {
+    var (oldRange, newRange) = (0..<0, 0..<0)
+    while oldRange.upperBound < before.count || newRange.upperBound < after.count {
+      let (oldStart, newStart) = (oldRange.upperBound, newRange.upperBound)
+      let isNewFirst =
+        oldStart == before.count
+        || newStart < after.count && after[newStart].path < before[oldStart].path
+      let path = isNewFirst ? after[newStart].path : before[oldStart].path
+      oldRange = Self.range(of: path, in: before, from: oldStart)
+      newRange = Self.range(of: path, in: after, from: newStart)
+      if oldRange.count <= 1, newRange.count <= 1 {
+        let old = oldRange.first.map { before[$0].value }
+        let new = newRange.first.map { after[$0].value }
+        if old != new { parts.add(path, compareUnequal(old, new, element)) }
+      } else if before[oldRange].map(\.value) != after[newRange].map(\.value) {
         // Elements with the same key are indistinguishable, so they are treated as one.
-        parts.add(path, new.isEmpty ? .removal : .change)
+        parts.add(path, newRange.isEmpty ? .removal : .change)
       }
     }
     return parts.difference
+  }
+
+  /// Returns the positions of the consecutive elements from `start` on that have this path.
+  private static func range(
+    of path: PathElement, in elements: [FieldWalker.ListElement], from start: Int
+  ) -> Range<Int> {
+    var end = start
+    while end < elements.count, elements[end].path == path { end += 1 }
+    return start..<end
   }
 }

@@ -30,14 +30,17 @@ public struct FieldSet: Hashable, Sendable {
 
   /// Creates a set from nodes in any order. Duplicates are merged, and empty nodes are omitted.
   init(_ nodes: [Node]) {
-    self.nodes = nodes.contains(where: \.isEmpty) ? nodes.filter { !$0.isEmpty } : nodes
+    self.nodes = nodes
+    if nodes.indices.contains(where: { nodes[$0].isEmpty }) {
+      self.nodes.removeAll(where: \.isEmpty)
+    }
     if isStrictlyAscending { return }
     self.nodes.sort { $0.element < $1.element }
     if !isStrictlyAscending { mergeDuplicates() }
   }
 
   private var isStrictlyAscending: Bool {
-    nodes.indices.dropFirst().allSatisfy { nodes[$0 - 1].element < nodes[$0].element }
+    nodes.count < 2 || (1..<nodes.count).allSatisfy { nodes[$0 - 1].element < nodes[$0].element }
   }
 
   private mutating func mergeDuplicates() {
@@ -141,7 +144,7 @@ extension FieldSet {
 
   /// Returns the set without these paths and everything below them.
   public func removing(_ other: FieldSet) -> FieldSet {
-    if isEmpty || other.isEmpty { return self }
+    guard !isEmpty, other.nodes.contains(where: { self[$0.element] != nil }) else { return self }
     return combined(with: other) { left, right in
       guard let left, let right else { return left }
       guard !right.isMember else { return nil }

@@ -33,15 +33,23 @@ extension ManagedFields {
   ) {
     var managed = initialFields(of: manager, from: old, to: new)
     let provided = new["metadata"]?["managedFields"]
-    new.editMember("metadata") { $0["managedFields"] = nil }
-    if old != nil && managed.isEmpty { return }
+    let isKept = provided == old?["metadata"]?["managedFields"]
+    let isTracked = old == nil || !managed.isEmpty
+    // If the list is the old one, it stays for now, so that unchanged metadata compares as equal.
+    if !isKept || !isTracked || provided == nil {
+      new.editMember("metadata") { $0["managedFields"] = nil }
+    }
+    guard isTracked else { return }
     let isChanged = managed.updateOwnership(
       by: manager, from: old ?? MergeSchemaTable.forKind(kind).zeroObject(of: kind), to: new,
-      of: kind,
-      at: now)
+      of: kind, at: now)
     // Unchanged managed fields keep their original JSON.
-    let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
-    new.editMember("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
+    let recorded = !isChanged && isKept ? provided : managed.json
+    new.editMember("metadata") { metadata in
+      // Removing the member first makes it the last one.
+      metadata["managedFields"] = nil
+      metadata["managedFields"] = recorded
+    }
   }
 
   /// Returns the managed fields that a write starts from.

@@ -41,7 +41,8 @@ indirect enum MergeSchema: Sendable {
 struct MergeSchemaTable: Sendable {
   static let kubernetes = MergeSchemaTable(.kubernetes)
 
-  struct StructFields: Sendable {
+  /// The fields of a type. It is a class because it is passed around for every nested object.
+  final class StructFields: Sendable {
     /// The index of each field. Empty for a type with so few fields that a linear search is faster.
     private let indices: [ByteComparedString: Int]
     private let names: [String]
@@ -55,7 +56,8 @@ struct MergeSchemaTable: Sendable {
       _ fields: [(name: String, shape: MergeSchema)], zero: [JSONObject.Member],
       preservesUnknownFields: Bool = false
     ) {
-      names = fields.map(\.name)
+      let names = fields.map(\.name)
+      self.names = names
       mergeSchemas = fields.map(\.shape)
       let hashed = names.count > 48 ? names : []
       indices = Dictionary(hashed.enumerated().map { (ByteComparedString($1), $0) }) { first, _ in
@@ -66,10 +68,13 @@ struct MergeSchemaTable: Sendable {
     }
 
     func mergeSchema(of name: String) -> MergeSchema? {
-      let index =
-        indices.isEmpty
-        ? names.firstIndex { $0.hasSameBytes(of: name) } : indices[ByteComparedString(name)]
-      return index.map { mergeSchemas[$0] }
+      guard indices.isEmpty else {
+        return indices[ByteComparedString(name)].map { mergeSchemas[$0] }
+      }
+      for index in names.indices where names[index].hasSameBytes(of: name) {
+        return mergeSchemas[index]
+      }
+      return nil
     }
   }
 
