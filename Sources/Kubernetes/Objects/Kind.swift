@@ -17,6 +17,7 @@ public struct Kind: Sendable {
     let isCustom: Bool
     let directory: String
     let definition: (any KindDefinition)?
+    let schemaTypeIndex = LazyValue<Int?>()
 
     init(
       _ group: String, _ version: String, _ name: String, _ plural: String, _ namespaced: Bool,
@@ -68,6 +69,14 @@ public struct Kind: Sendable {
   /// for a custom kind. Unlike the plural, it is unique across groups, so tables of kinds are keyed
   /// by it.
   public var directory: String { storage.directory }
+
+  /// The index of a built-in kind's type in `Schema.kubernetes`. It is cached, because each write
+  /// needs it many times.
+  var schemaTypeIndex: Int? {
+    storage.schemaTypeIndex.value {
+      Schema.kubernetes.typeIndex(apiVersion: apiVersion, kind: name)
+    }
+  }
 
   /// Returns whether both are the same instance, which is a fast check for the same version of the
   /// same kind.

@@ -83,8 +83,7 @@ public struct AlwaysSerializedFields: Sendable {
       isChanged = true
     }
     for field in fields[type].always {
-      let existing = object[field.name]
-      guard existing == nil || existing == .null && !field.value.isNull else { continue }
+      if let existing = object[field.name], !existing.isNull || field.value.isNull { continue }
       object[field.name] = field.value
       isChanged = true
     }

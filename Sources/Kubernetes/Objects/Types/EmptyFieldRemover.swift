@@ -66,25 +66,28 @@ public struct EmptyFieldRemover: Sendable {
     let typeSchema = schema.types[type]
     let check = typeSchema.cacheKey(of: .withoutEmptyFields)
     if object.hasPassed(check: check) { return nil }
-    var members: [JSONObject.Member]?
-    for (position, member) in object.members.enumerated() {
-      guard member.value.mayHoldEmptyFields, let index = typeSchema.index(ofField: member.name)
+    let (members, rules) = (object.members, fields[type])
+    var result: [JSONObject.Member]?
+    for position in members.indices {
+      guard members[position].value.mayHoldEmptyFields,
+        let index = typeSchema.index(ofField: members[position].name)
       else {
-        members?.append(member)
+        result?.append(members[position])
         continue
       }
-      let field = fields[type][index]
-      if field.omitted.omits(member.value) {
-        members = members ?? Array(object.members[..<position])
-      } else if let shape = field.layout, let value = withoutEmptyFields(member.value, shape) {
-        members = members ?? Array(object.members[..<position])
-        members?.append(JSONObject.Member(name: member.name, value: value))
+      if rules[index].omitted.omits(members[position].value) {
+        if result == nil { result = Array(members[..<position]) }
+      } else if let shape = rules[index].layout,
+        let value = withoutEmptyFields(members[position].value, shape)
+      {
+        if result == nil { result = Array(members[..<position]) }
+        result?.append(JSONObject.Member(name: members[position].name, value: value))
       } else {
-        members?.append(member)
+        result?.append(members[position])
       }
     }
-    if members == nil { object.recordPassed(check: check) }
-    return members.map(JSONObject.init(distinct:))
+    if result == nil { object.recordPassed(check: check) }
+    return result.map(JSONObject.init(distinct:))
   }
 
   private func withoutEmptyFields(_ value: JSONValue, _ shape: NestedObjectLayout) -> JSONValue? {

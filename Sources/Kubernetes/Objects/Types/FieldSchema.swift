@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// One field of a type.
@@ -25,6 +26,7 @@ public final class FieldSchema: Sendable {
   /// The allowed values of a string, or of each element of a list or map. Empty if any value is
   /// allowed.
   public let allowed: [String]
+  private let firstNestedType = LazyValue<TypeSchema?>()
 
   init(
     name: String, type: FieldType, wire: ProtobufLocation, wireType: String?, isRequired: Bool,
@@ -35,6 +37,14 @@ public final class FieldSchema: Sendable {
     (self.isRequired, self.isPointer, self.omitsEmpty) = (isRequired, isPointer, omitsEmpty)
     (self.list, self.isAtomic, self.patch, self.mergeKey) = (list, isAtomic, patch, mergeKey)
     (self.omitsZero, self.defaultValue, self.allowed) = (omitsZero, defaultValue, allowed)
+  }
+
+  /// Returns the type with this name, which occurs in the field's value. Most fields have only one,
+  /// so the first result is cached.
+  func nestedType(_ name: String) -> TypeSchema? {
+    let first = firstNestedType.value { Schema.kubernetes.type(name) }
+    if let first, first.name.hasSameBytes(of: name) { return first }
+    return Schema.kubernetes.type(name)
   }
 
   /// The location of the field in the protobuf message.

@@ -37,7 +37,8 @@ struct GoTimeParser {
   /// Returns Go's parse error, or nil if the text is a valid time.
   func parseError(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
-    var parts: [String: Int] = [:]
+    var numbers: [Int] = []
+    numbers.reserveCapacity(6)
     func cannotParseMessage(_ element: String) -> String {
       "parsing time \"\(text)\" as \"\(layout)\": "
         + "cannot parse \"\(String(decoding: rest, as: UTF8.self))\" as \"\(element)\""
@@ -54,7 +55,7 @@ struct GoTimeParser {
         guard range.contains(number) else {
           return "parsing time \"\(text)\": \(unit) out of range"
         }
-        parts[unit] = number
+        numbers.append(number)
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
         guard let left = Self.skippingFraction(rest, digits: digits) else {
@@ -70,7 +71,10 @@ struct GoTimeParser {
       let extra = String(decoding: rest, as: UTF8.self)
       return "parsing time \"\(text)\": extra text: \"\(extra)\""
     }
-    guard Self.isValidDay(parts) else { return "parsing time \"\(text)\": day out of range" }
+    // Every layout starts with the date.
+    guard Self.isValidDay(numbers[2], month: numbers[1], year: numbers[0]) else {
+      return "parsing time \"\(text)\": day out of range"
+    }
     // Go also parses a comma and an offset of 24 hours, but such a time could not be encoded again.
     guard let time = WallTime(rfc3339: text), (0...9999).contains(CivilTime(time).year) else {
       return "parsing time \"\(text)\": not an RFC 3339 time in the years 0 to 9999"
@@ -107,10 +111,7 @@ struct GoTimeParser {
     return rest.dropFirst(6)
   }
 
-  private static func isValidDay(_ parts: [String: Int]) -> Bool {
-    guard let year = parts["year"], let month = parts["month"], let day = parts["day"] else {
-      return false
-    }
+  private static func isValidDay(_ day: Int, month: Int, year: Int) -> Bool {
     let isLeap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
     let days = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     return day <= days[month - 1]

@@ -42,7 +42,7 @@ public struct Schema: Sendable {
 
   /// Returns the index of a kind's type, or nil for a custom kind, regardless of its name.
   func typeIndex(of kind: Kind) -> Int? {
-    kind.isCustom ? nil : typeIndex(apiVersion: kind.apiVersion, kind: kind.name)
+    kind.isCustom ? nil : kind.schemaTypeIndex
   }
 
   func typeIndex(apiVersion: String, kind: String) -> Int? {
@@ -132,7 +132,12 @@ public final class TypeSchema: Sendable {
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
   /// Returns an index into `fields`. For so few names, a linear search is faster than hashing.
-  func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasSameBytes(of: name) } }
+  func index(ofField name: String) -> Int? {
+    let fieldNames = fieldNames
+    let names = fieldNames.span
+    for index in names.indices where names[index].hasSameBytes(of: name) { return index }
+    return nil
+  }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {

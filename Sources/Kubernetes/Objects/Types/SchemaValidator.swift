@@ -60,8 +60,15 @@ public struct SchemaValidator {
 
   private mutating func checkMembers(of object: JSONObject, _ type: TypeSchema) {
     for member in object.members {
+      let field = type.field(member.name)
+      // Most values are plain strings, which need no path.
+      if let field, case .string = field.type, case .string = member.value,
+        onlyDecodes || field.allowed.isEmpty
+      {
+        continue
+      }
       path.append(.field(member.name))
-      if let field = type.field(member.name) {
+      if let field {
         check(member.value, field.type, FieldLocation(type: type, field: field))
       } else if !onlyDecodes {
         report(.unknownField(strictPath: strictPath))
@@ -89,7 +96,7 @@ public struct SchemaValidator {
       (.int64, .number(let number)) where number.int64 != nil:
       return
     case (.object(let name), _):
-      guard let type = schema.type(name) else { return }
+      guard let type = location.field.nestedType(name) else { return }
       checkJSONForm(value, type, location)
     case (.list(let element), .array(let elements)):
       for (index, value) in elements.enumerated() {
