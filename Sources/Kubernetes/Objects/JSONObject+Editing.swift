@@ -61,16 +61,23 @@ extension JSONValue {
   }
 
   /// The value with the members of all objects sorted by name, as Go writes maps.
-  public var sorted: JSONValue {
-    switch self {
-    case .null, .bool, .number, .string: self
-    case .array(let elements): .array(elements.map(\.sorted))
-    case .object(let object):
-      .object(
-        JSONObject(
-          distinct: object.members
-            .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-            .map { JSONObject.Member(name: $0.name, value: $0.value.sorted) }))
+  public var sorted: JSONValue { sortedIfDifferent ?? self }
+
+  /// The sorted value, or nil if it is already sorted. Sorted parts are not copied, so those that
+  /// are held as text stay that way.
+  private var sortedIfDifferent: JSONValue? {
+    guard case .object(let object) = self else { return replacingChildren { $0.sortedIfDifferent } }
+    if object.hasPassed(check: UntypedCheck.sorted.rawValue) { return Optional.none }
+    let replaced = replacingChildren { $0.sortedIfDifferent }
+    let members = (replaced?.object ?? object).members
+    let isAscending = members.indices.dropFirst().allSatisfy {
+      members[$0 - 1].name.compareBytes(to: members[$0].name) < 0
     }
+    guard isAscending else {
+      let ordered = members.sorted { $0.name.compareBytes(to: $1.name) < 0 }
+      return JSONValue.object(JSONObject(distinct: ordered))
+    }
+    if case .none = replaced { object.recordPassed(check: UntypedCheck.sorted.rawValue) }
+    return replaced
   }
 }

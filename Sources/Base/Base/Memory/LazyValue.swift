@@ -20,20 +20,27 @@ public struct LazyValue<Value: Sendable>: ~Copyable, Sendable {
   }
 }
 
-/// A set of the four most recently inserted numbers, for use as a property of an immutable class.
+/// A set of the eight most recently inserted numbers, for use as a property of an immutable class.
 /// It never contains zero. If threads race, an insertion may be lost.
 public struct RecentlyInsertedNumbers: ~Copyable, Sendable {
-  private let word = Atomic<UInt64>(0)
+  private let newer = Atomic<UInt64>(0)
+  private let older = Atomic<UInt64>(0)
 
   public init() {}
 
   public func contains(_ number: UInt16) -> Bool {
-    let word = word.load(ordering: .relaxed)
-    return number != 0
-      && (0..<4).contains { UInt16(truncatingIfNeeded: word >> (16 * $0)) == number }
+    guard number != 0 else { return false }
+    if Self.contains(number, in: newer.load(ordering: .relaxed)) { return true }
+    return Self.contains(number, in: older.load(ordering: .relaxed))
   }
 
   public func insert(_ number: UInt16) {
-    word.store(word.load(ordering: .relaxed) << 16 | UInt64(number), ordering: .relaxed)
+    let word = newer.load(ordering: .relaxed)
+    older.store(older.load(ordering: .relaxed) << 16 | word >> 48, ordering: .relaxed)
+    newer.store(word << 16 | UInt64(number), ordering: .relaxed)
+  }
+
+  private static func contains(_ number: UInt16, in word: UInt64) -> Bool {
+    (0..<4).contains { UInt16(truncatingIfNeeded: word >> (16 * $0)) == number }
   }
 }

@@ -50,6 +50,13 @@ public struct Schema: Sendable {
   }
 }
 
+/// A check that needs no type, whose success is cached on shared JSON subtrees. The numbers are
+/// above those of `TypeSchema.cacheKey`.
+enum UntypedCheck: UInt16 {
+  case canonical = 0xFFFE
+  case sorted
+}
+
 /// One type of an API.
 public final class TypeSchema: Sendable {
   /// The qualified name, such as `apps.v1.DeploymentSpec`.

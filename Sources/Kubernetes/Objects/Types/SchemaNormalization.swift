@@ -144,7 +144,13 @@ extension JSONValue {
       }
     case .array(let elements):
       return elements.contains { $0.mayBeNonCanonical(named: "", under: "") }
-    case .object(let object): return object.mayBeNonCanonical(under: name)
+    case .object(let object):
+      // Only the result for a list element depends on nothing but the object.
+      guard name.isEmpty else { return object.mayBeNonCanonical(under: name) }
+      if object.hasPassed(check: UntypedCheck.canonical.rawValue) { return false }
+      if object.mayBeNonCanonical(under: name) { return true }
+      object.recordPassed(check: UntypedCheck.canonical.rawValue)
+      return false
     }
   }
 }
