@@ -12,6 +12,8 @@ public struct KindRules: Sendable {
   var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
   /// Sets default values. It is idempotent.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
+  /// Whether `defaults` reads and changes nothing but the spec. Only for kinds with a status.
+  public var defaultsOnlySpec = false
   /// Applies the built-in admission plugins that read only the new object.
   public var admission: @Sendable (inout JSONObject) -> Void = { _ in }
   /// Applies the built-in admission plugins that also read other objects.
@@ -64,7 +66,7 @@ public struct KindRules: Sendable {
   ]
 
   private static let pod = KindRules(
-    countsGenerations: true, defaults: Defaults.defaultPod,
+    countsGenerations: true, defaults: Defaults.defaultPod, defaultsOnlySpec: true,
     admission: { BuiltInAdmission.admitNewPod(&$0[as: CoreV1.Pod.self]) },
     clusterAdmission: { BuiltInAdmission.admitNewPodWithView(&$0[as: CoreV1.Pod.self], $1) },
     newStatus: { PodDefaults.setInitialStatus(of: &$0[as: CoreV1.Pod.self]) },
@@ -75,7 +77,7 @@ public struct KindRules: Sendable {
     }, update: { $0.validatePodUpdate($1, replacing: $2) }, status: { $0.validatePodStatus($1) })
 
   private static let deployment = KindRules(
-    countsGenerations: true, defaults: Defaults.defaultDeployment,
+    countsGenerations: true, defaults: Defaults.defaultDeployment, defaultsOnlySpec: true,
     newStatus: { $0["status"] = .object(JSONObject()) }, content: { $0.validateDeployment($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {
@@ -88,7 +90,7 @@ public struct KindRules: Sendable {
     })
 
   private static let replicaSet = KindRules(
-    countsGenerations: true, defaults: Defaults.defaultReplicaSet,
+    countsGenerations: true, defaults: Defaults.defaultReplicaSet, defaultsOnlySpec: true,
     newStatus: { $0["status"] = ["replicas": 0] }, content: { $0.validateReplicaSet($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {

@@ -14,24 +14,18 @@ extension ObjectRegistry {
   ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
     let current = old.json
+    // An unchanged spec is replaced by the stored one, which makes later comparisons immediate and
+    // keeps the parts that are held as text.
+    var json = json
+    let keepsSpec = json.shareMemberIfUnchanged("spec", with: current)
     try FieldTypeCheck.check(
       key.kind.hasStatus ? json.without("status") : json, replacing: current, of: key.kind)
     try Self.checkIdentity(of: json, replacing: old, key)
     let rules = KindRules[key.kind]
     let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old)
     let admission = context.admission
-    // Apply the current defaults to the old object, and drop the empty fields that earlier releases
-    // stored, so that these do not count as changes.
-    var before = current
-    rules.defaults(&before)
-    before = before.inSerializedForm(of: key.kind)
-    // An older release stored values as they were spelled. Normalizing them is not a change either.
-    var desired = Self.withDefaults(json, replacing: current, key.kind, rules)
-    if let type = Schema.kubernetes.type(of: key.kind),
-      case let normalized = type.canonicalized(before), normalized != before
-    {
-      (before, desired) = (normalized, type.canonicalized(desired))
-    }
+    var (before, desired) = Self.normalizedVersions(
+      current, json, keepsSpec: keepsSpec, key.kind, rules)
     Self.updateManagedFields(context, from: before, to: &desired, of: key.kind)
     if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&desired) }
     var object = Self.prepareForUpdate(desired, replacing: before, of: old, rules)
@@ -77,6 +71,31 @@ extension ObjectRegistry {
       try Self.enforceLimitsAndQuota(
         of: key.kind, object, replacing: before, in: view, into: &transaction)
     }
+  }
+
+  /// Returns the stored and the updated object in the form in which they are compared.
+  private static func normalizedVersions(
+    _ current: JSONObject, _ json: JSONObject, keepsSpec: Bool, _ kind: Kind, _ rules: KindRules
+  ) -> (before: JSONObject, desired: JSONObject) {
+    // Apply the current defaults to the old object, and drop the empty fields that earlier releases
+    // stored, so that these do not count as changes.
+    var before = current
+    rules.defaults(&before)
+    before = before.inSerializedForm(of: kind)
+    var desired = json
+    if keepsSpec, rules.defaultsOnlySpec {
+      // The same spec gets the same defaults, so only the metadata is processed.
+      for name in ["apiVersion", "kind", "spec", "status"] { desired[name] = before[name] }
+      restoreSystemFields(of: current, in: &desired)
+      desired = desired.inSerializedForm(of: kind, changed: ["metadata"])
+    } else {
+      desired = withDefaults(json, replacing: current, kind, rules)
+    }
+    // An older release stored values as they were spelled. Normalizing them is not a change either.
+    guard let type = Schema.kubernetes.type(of: kind),
+      case let normalized = type.canonicalized(before), normalized != before
+    else { return (before, desired) }
+    return (normalized, type.canonicalized(desired))
   }
 
   /// Returns the updated object with its defaults, and with the fields that an update cannot change
@@ -137,10 +156,17 @@ extension ObjectRegistry {
     let rules = KindRules[key.kind]
     let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old, subresource: "status")
     let admission = context.admission
-    let current = old.json.inSerializedForm(of: key.kind)
+    // The spec was put in serialized form when it was written, and is stored again as it is. Only
+    // webhooks and policies need all of an older release's object in that form.
+    let current =
+      view.admission.isEmpty
+      ? old.json.inSerializedForm(of: key.kind, changed: ["metadata", "status"])
+      : old.json.inSerializedForm(of: key.kind)
     var object = Self.withStatus(of: json, current, key.kind, at: context.now)
     let isApplied = context.manager?.operation == .apply
-    guard isApplied || admission.admitsNoOpWrites || object != current else { return }
+    guard isApplied || admission.admitsNoOpWrites || Self.differs(object, from: current) else {
+      return
+    }
     try Self.checkIdentity(of: json, replacing: old, key)
     Self.copyManagedFields(context, from: json, into: &object)
     Self.updateManagedFields(
@@ -155,9 +181,10 @@ extension ObjectRegistry {
       patched.editMember("metadata") { $0["managedFields"] = managedFields }
     }
     if isMutated { Self.restoreManagedFieldsIfUnchanged(of: current, in: &object) }
+    let isChanged = Self.differs(object, from: current)
     var errors =
-      object == current
-      ? [] : Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules)
+      isChanged
+      ? Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules) : []
     errors +=
       key.kind.custom?.errors(
         in: object, replacing: current, statusOnly: true, &transaction.warningsAndAnnotations)
@@ -165,7 +192,7 @@ extension ObjectRegistry {
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     try runValidatingAdmission(
       object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
-    guard object != current else { return }
+    guard isChanged else { return }
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind), !Self.isReadyForRemoval(current, key.kind) {
       transaction.remove(key, finalState: object)
@@ -175,7 +202,13 @@ extension ObjectRegistry {
     }
   }
 
-  /// Returns `current`, which must be in serialized form, with the status of `json`.
+  /// Returns whether a status write changes the object. It compares the status first, because
+  /// comparing managed fields that differ would parse their text.
+  private static func differs(_ object: JSONObject, from current: JSONObject) -> Bool {
+    object["status"] != current["status"] || object != current
+  }
+
+  /// Returns `current`, whose metadata must be in serialized form, with the status of `json`.
   private static func withStatus(
     of json: JSONObject, _ current: JSONObject, _ kind: Kind, at now: WallTime
   ) -> JSONObject {

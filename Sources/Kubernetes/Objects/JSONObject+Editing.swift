@@ -24,6 +24,16 @@ extension JSONObject {
     return rest
   }
 
+  /// Replaces a member with that of `other` if both are written as the same text, so that they
+  /// share their storage. Returns whether they are.
+  public mutating func shareMemberIfUnchanged(_ name: String, with other: JSONObject) -> Bool {
+    guard let own = self[name], let value = other[name], own.hasSameText(as: value) else {
+      return false
+    }
+    self[name] = value
+    return true
+  }
+
   /// The object as compact JSON text.
   public var bytes: Bytes {
     var buffer = ByteBuffer(capacity: 512)
@@ -36,6 +46,25 @@ extension JSONValue {
   public static func strings(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
 
   public static func number(_ number: Int64) -> JSONValue { .number(JSONNumber(number)) }
+
+  /// Returns whether the values are equal, with the same order of members and form of numbers.
+  fileprivate func hasSameText(as other: JSONValue) -> Bool {
+    switch (self, other) {
+    case (.object(let left), .object(let right)):
+      let (members, others) = (left.members, right.members)
+      guard members.count == others.count else { return false }
+      if members.span.isIdentical(to: others.span) { return true }
+      return members.indices.allSatisfy {
+        members[$0].name.hasSameBytes(of: others[$0].name)
+          && members[$0].value.hasSameText(as: others[$0].value)
+      }
+    case (.array(let left), .array(let right)):
+      return left.count == right.count
+        && left.indices.allSatisfy { left[$0].hasSameText(as: right[$0]) }
+    case (.number(let left), .number(let right)): return left.text.hasSameBytes(of: right.text)
+    default: return self == other
+    }
+  }
 
   /// Replaces each array element or member value for which `replacement` returns a value. Returns
   /// nil if none is replaced, which avoids a copy.

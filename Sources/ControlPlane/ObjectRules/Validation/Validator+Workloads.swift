@@ -46,7 +46,10 @@ extension Validator {
     // As in Kubernetes' ValidatePodTemplateSpecForReplicaSet.
     withFieldPath("template") { validator in
       validator.validateTemplateLabels(template.metadata, selectedBy: parsed)
-      validator.validatePodTemplate(template)
+      // The errors of an unchanged template would be discarded, because the old object has them.
+      if validator.old?["spec"]?["template"] != template.value {
+        validator.validatePodTemplate(template)
+      }
       validator.validateLongRunningTemplate(template, "ReplicaSet")
     }
   }

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 extension JSONObject {
@@ -9,9 +10,9 @@ extension JSONObject {
     return object
   }
 
-  /// Returns the object with the named members in serialized form. The others must already be in
-  /// that form.
+  /// Returns the object with the named members in serialized form. The others are unchanged.
   public func inSerializedForm(of kind: Kind, changed names: [String]) -> JSONObject {
+    guard !kind.isCustom else { return self }
     let serialized = keepingMembers(names).inSerializedForm(of: kind)
     var object = self
     for name in names { object[name] = serialized[name] }
@@ -29,8 +30,9 @@ extension JSONObject {
         == other.keepingMembers(names).inSerializedForm(of: kind)
   }
 
-  private func keepingMembers(_ names: some Sequence<String>) -> JSONObject {
-    JSONObject(distinct: members.filter { names.contains($0.name) })
+  private func keepingMembers(_ names: [String]) -> JSONObject {
+    JSONObject(
+      distinct: members.filter { member in names.contains { $0.hasSameBytes(of: member.name) } })
   }
 }
 

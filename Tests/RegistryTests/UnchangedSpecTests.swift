@@ -1,0 +1,84 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+import Testing
+
+@Suite struct `Writes that do not change the spec` {
+  private static let template: JSONValue = [
+    "metadata": ["labels": ["app": "web"]],
+    "spec": ["containers": [["name": "c", "image": "a:1", "resources": ["limits": ["cpu": "1"]]]]],
+  ]
+
+  private static let metadataEdits: [(path: String, value: JSONValue?)] = [
+    ("metadata.labels", ["a": "b"]), ("metadata.labels", .object(JSONObject())),
+    ("metadata.labels", ["in valid": "b"]), ("metadata.annotations", ["c": ""]),
+    ("metadata.annotations", Optional.none), ("metadata.finalizers", ["example.com/a"]),
+    ("metadata.finalizers", .array([])), ("metadata.generation", 7), ("status.other", "a"),
+  ]
+
+  private func makeCluster(with kind: Kind) throws -> (ClusterHistory, StoredObject) {
+    var cluster = ClusterHistory()
+    cluster.context.manager = FieldManager(name: "first", operation: .update, apiVersion: "")
+    let workload: JSONValue = [
+      "selector": ["matchLabels": ["app": "web"]], "template": Self.template,
+    ]
+    let spec = kind == .pod ? Self.template["spec"] : Optional(workload)
+    let object = try cluster.create(kind, podManifest.with("spec", spec))
+    return (cluster, object)
+  }
+
+  /// An empty field is dropped, but makes the registry process the spec.
+  @Test(arguments: [Kind.pod, .deployment, .replicaSet], 0..<UInt64(10))
+  func `an update stores the same bytes as one with an empty field`(kind: Kind, seed: UInt64) throws
+  {
+    var random = PRNG(seed: seed)
+    var (cluster, stored) = try makeCluster(with: kind)
+    let emptyField = kind == .pod ? "spec.hostPID" : "spec.template.spec.hostPID"
+    for _ in 0..<10 {
+      cluster.context.manager?.name = random.randomBelow(2) == 0 ? "first" : "second"
+      let edit = Self.metadataEdits[random.randomBelow(Self.metadataEdits.count)]
+      let edited = try JSONValue(parsing: stored.with(edit.path, edit.value).bytes)
+      let fast = WriteIntent.update(from: stored, to: edited.members)
+      let general = WriteIntent.update(from: stored, to: edited.with(emptyField, false).members)
+      let rejection = cluster.rejection(of: fast)
+      #expect(rejection == cluster.rejection(of: general))
+      guard rejection == nil else { continue }
+      var other = cluster
+      let expected = try other.commit(general).writes
+      let writes = try cluster.commit(fast).writes
+      #expect(writes == expected)
+      stored = try #require(cluster.current(stored))
+    }
+  }
+
+  @Test(arguments: 0..<UInt64(10))
+  func `a status write stores the whole object in serialized form`(seed: UInt64) throws {
+    var random = PRNG(seed: seed)
+    var (cluster, stored) = try makeCluster(with: .pod)
+    let spec = stored.json["spec"]?.text()
+    let edits: [(path: String, value: JSONValue?)] = [
+      ("status.message", ""), ("status.message", "a"), ("status.conditions", .array([])),
+      ("status.conditions", [["type": "Ready", "status": "True"]]), ("spec.hostname", "other"),
+      ("metadata.labels", .object(JSONObject())), ("metadata.labels", ["a": "b"]),
+    ]
+    for _ in 0..<10 {
+      let edit = edits[random.randomBelow(edits.count)]
+      try cluster.commit(.updateStatus(from: stored, to: stored.with(edit.path, edit.value)))
+      stored = try #require(cluster.current(stored))
+      #expect(stored.json.bytes == stored.json.inSerializedForm(of: .pod).bytes)
+      #expect(stored.json["spec"]?.text() == spec)
+    }
+  }
+
+  @Test(arguments: [Kind.deployment, .replicaSet])
+  func `a changed template is validated`(kind: Kind) throws {
+    let (cluster, stored) = try makeCluster(with: kind)
+    let invalid = stored.with("spec.template.spec.dnsPolicy", "Unknown")
+    #expect(cluster.rejection(of: .update(from: stored, to: invalid)) != nil)
+    #expect(
+      cluster.rejection(of: .update(from: stored, to: stored.with("spec.replicas", 3))) == nil)
+  }
+}
