@@ -300,7 +300,7 @@ extension Validator {
   }
 
   mutating func validateNoBacksteps(_ field: String, _ path: String) {
-    if path.split(byte: "/").contains("..") {
+    if path.contains(byte: "."), path.split(byte: "/").contains("..") {
       reportInvalid(field, path, "must not contain '..'")
     }
   }
@@ -315,15 +315,14 @@ extension Validator {
       validator.validateOneOf(["Default", "Unmasked"], "procMount", context.procMount)
       validator.validateSeccompAndAppArmorProfiles(context.seccompProfile, context.appArmorProfile)
       guard context.allowPrivilegeEscalation == false else { return }
-      let dump = GoStringFormatting.formatStruct("core.SecurityContext", context.value)
       if context.privileged == true {
-        validator.report(
-          .invalid, value: dump,
+        validator.reportInvalid(
+          nil, context.value, as: "core.SecurityContext",
           "cannot set `allowPrivilegeEscalation` to false and `privileged` to true")
       }
       if context.capabilities?.add.contains("CAP_SYS_ADMIN") == true {
-        validator.report(
-          .invalid, value: dump,
+        validator.reportInvalid(
+          nil, context.value, as: "core.SecurityContext",
           "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN")
       }
     }

@@ -47,8 +47,10 @@ extension Validator {
   mutating func validateAnnotations(_ annotations: StringMap) {
     var bytes = 0
     for member in annotations.json.members {
-      reportInvalid(
-        "annotations", member.name, NameSyntax.validateQualifiedName(member.name.lowercased()))
+      if !NameSyntax.isQualifiedName(member.name) {
+        reportInvalid(
+          "annotations", member.name, NameSyntax.validateQualifiedName(member.name.lowercased()))
+      }
       bytes += member.name.utf8.count + (member.value.string?.utf8.count ?? 0)
     }
     if bytes > Self.annotationBytesMax {

@@ -43,7 +43,9 @@ public enum NameSyntax {
   // MARK: - Names
 
   public static func validateSubdomain(_ text: String) -> [String] {
-    lengthErrors(text, max: 253) + (isSubdomain(text) ? [] : [subdomain])
+    var errors = lengthErrors(text, max: 253)
+    if !isSubdomain(text) { errors.append(subdomain) }
+    return errors
   }
 
   public static func validateDNSLabel(_ text: String) -> [String] {
@@ -56,6 +58,10 @@ public enum NameSyntax {
 
   /// Validates the key of a label, an annotation or a resource.
   public static func validateQualifiedName(_ text: String) -> [String] {
+    isQualifiedName(text) ? [] : qualifiedNameErrors(text)
+  }
+
+  static func qualifiedNameErrors(_ text: String) -> [String] {
     let parts = text.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
     guard parts.count <= 2, let name = parts.last else {
       return [
@@ -140,8 +146,40 @@ public enum NameSyntax {
   private static let dash = UInt8(ascii: "-")
 
   public static func isSubdomain(_ text: String) -> Bool {
-    text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-      .allSatisfy(isDNSLabel)
+    let utf8 = text.utf8
+    return isSubdomain(bytes: utf8.span)
+  }
+
+  private static func isSubdomain(bytes: Span<UInt8>) -> Bool {
+    let dot = UInt8(ascii: ".")
+    var previous = dot
+    for index in bytes.indices {
+      let byte = bytes[index]
+      guard
+        byte.isLowerOrDigit || byte == dash && previous != dot
+          || byte == dot && previous.isLowerOrDigit
+      else { return false }
+      previous = byte
+    }
+    return previous.isLowerOrDigit
+  }
+
+  /// Returns whether the text is a valid key of a label, an annotation or a resource.
+  public static func isQualifiedName(_ text: String) -> Bool {
+    let utf8 = text.utf8
+    let bytes = utf8.span
+    var start = bytes.count
+    while start > 0 {
+      let byte = bytes[start - 1]
+      if byte == UInt8(ascii: "/") { break }
+      guard byte.isLetterOrDigit || isInnerPunctuation(byte) else { return false }
+      start -= 1
+    }
+    guard (1...63).contains(bytes.count - start), start <= 254, bytes[start].isLetterOrDigit,
+      bytes[bytes.count - 1].isLetterOrDigit
+    else { return false }
+    if start == 0 { return true }
+    return isSubdomain(bytes: bytes.extracting(first: start - 1))
   }
 
   public static func isDNSLabel(_ bytes: Substring.UTF8View) -> Bool {
