@@ -13,13 +13,16 @@ public import ReconcilerKit
 public struct ObjectRegistry: Sendable {
   /// The component name in Events (`source.component`).
   public var writer: String
-  public var serviceRanges = ServiceRanges()
+  public var serviceRanges = Self.defaultServiceRanges
   /// Whether ServiceAccount admission runs for new pods. Must be false if no controller creates
   /// service accounts.
   public var hasServiceAccounts = false
   /// Whether webhooks and policies are read. The simulator has none, and omits their collections.
   public var hasAdmissionRules = false
   public var plantedBug: PlantedBug?
+
+  /// Parsed once, because the API server creates a registry for each request.
+  private static let defaultServiceRanges = ServiceRanges()
 
   public init(writer: String) {
     self.writer = writer
@@ -110,6 +113,10 @@ public struct ObjectRegistry: Sendable {
 
   /// Whether `step` writes each API collection and each key at most once.
   private static func hasNoDuplicateWrites(_ step: WriteStep) -> Bool {
+    // Most steps have one write, which needs no sets.
+    if step.intents.count == 1, let kind = step.intents[0].objectKind {
+      return step.event == nil || kind != .event
+    }
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []
     return step.intents.allSatisfy { intent in

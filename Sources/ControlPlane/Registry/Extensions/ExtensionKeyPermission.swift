@@ -63,6 +63,19 @@ public enum ExtensionKeyPermission: Hashable, Sendable {
     }
   }
 
+  /// The few names that need a namespace label. Every annotation of every pod is checked, and
+  /// searching these costs less than hashing.
+  private static let namespaceLabels: [(name: String, isPrefix: Bool, label: String)] =
+    permissions.compactMap { name, permission in
+      guard case .namespaceLabel(let label) = permission else { return nil }
+      return (name, name.utf8.last == UInt8(ascii: "/"), label)
+    }
+
+  /// Returns the label with which a namespace allows this name, or nil if it needs none.
+  static func namespaceLabel(for name: String) -> String? {
+    namespaceLabels.first { $0.isPrefix ? name.hasPrefix(bytes: $0.name) : name == $0.name }?.label
+  }
+
   public init?(of name: String) {
     guard
       let permission = Self.permissions[name]

@@ -18,7 +18,7 @@ public enum NamespaceOptInAdmission {
     }
     let namespace = object.metadata.namespace
     for annotation in podAnnotations(in: object)?.members ?? [] {
-      guard case .namespaceLabel(let label)? = ExtensionKeyPermission(of: annotation.name),
+      guard let label = ExtensionKeyPermission.namespaceLabel(for: annotation.name),
         view[ObjectKey(.namespace, name: namespace)]?.meta.labels[label] != "true",
         annotation.value != attempt.old.flatMap({ podAnnotations(in: $0.json) })?[annotation.name]
       else { continue }
