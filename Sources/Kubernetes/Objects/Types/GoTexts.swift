@@ -125,11 +125,12 @@ enum GoBase64 {
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
     // Fast path: valid input usually has only Base64 characters before its last two bytes.
-    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isBase64Digit($0) }
+    let isDigit = digitTable
+    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isDigit[Int($0)] }
     let start = hasOnlyDigits ? max(0, bytes.count - 2) : 0
     var digits = start
     for (offset, byte) in zip(start..., bytes[start...]) where byte != 0x0A && byte != 0x0D {
-      guard isBase64Digit(byte) else {
+      guard isDigit[Int(byte)] else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -153,12 +154,10 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  /// Whether a byte is in the Base64 alphabet. It has no branches, so that it can be vectorized.
-  private static func isBase64Digit(_ byte: UInt8) -> Bool {
-    let isLetter: UInt8 = (byte | 0x20) &- UInt8(ascii: "a") < 26 ? 1 : 0
-    // In ASCII, the slash directly precedes the decimal digits.
-    let isSlashOrDecimal: UInt8 = byte &- UInt8(ascii: "/") < 11 ? 1 : 0
-    return isLetter | isSlashOrDecimal | (byte == UInt8(ascii: "+") ? 1 : 0) != 0
+  /// Whether each byte is in the Base64 alphabet. Comparisons are compiled to branches, which
+  /// cannot be predicted for compressed data.
+  private static let digitTable: [Bool] = (UInt8.min...UInt8.max).map {
+    $0.isLetterOrDigit || $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "/")
   }
 }
 
