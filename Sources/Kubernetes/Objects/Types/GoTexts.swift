@@ -37,7 +37,8 @@ struct GoTimeParser {
   /// Returns Go's parse error, or nil if the text is a valid time.
   func parseError(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
-    var parts: [String: Int] = [:]
+    var numbers: [Int] = []
+    numbers.reserveCapacity(6)
     func cannotParseMessage(_ element: String) -> String {
       "parsing time \"\(text)\" as \"\(layout)\": "
         + "cannot parse \"\(String(decoding: rest, as: UTF8.self))\" as \"\(element)\""
@@ -54,7 +55,7 @@ struct GoTimeParser {
         guard range.contains(number) else {
           return "parsing time \"\(text)\": \(unit) out of range"
         }
-        parts[unit] = number
+        numbers.append(number)
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
         guard let left = Self.skippingFraction(rest, digits: digits) else {
@@ -70,7 +71,10 @@ struct GoTimeParser {
       let extra = String(decoding: rest, as: UTF8.self)
       return "parsing time \"\(text)\": extra text: \"\(extra)\""
     }
-    guard Self.isValidDay(parts) else { return "parsing time \"\(text)\": day out of range" }
+    // Every layout starts with the date.
+    guard Self.isValidDay(numbers[2], month: numbers[1], year: numbers[0]) else {
+      return "parsing time \"\(text)\": day out of range"
+    }
     // Go also parses a comma and an offset of 24 hours, but such a time could not be encoded again.
     guard let time = WallTime(rfc3339: text), (0...9999).contains(CivilTime(time).year) else {
       return "parsing time \"\(text)\": not an RFC 3339 time in the years 0 to 9999"
@@ -107,10 +111,7 @@ struct GoTimeParser {
     return rest.dropFirst(6)
   }
 
-  private static func isValidDay(_ parts: [String: Int]) -> Bool {
-    guard let year = parts["year"], let month = parts["month"], let day = parts["day"] else {
-      return false
-    }
+  private static func isValidDay(_ day: Int, month: Int, year: Int) -> Bool {
     let isLeap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
     let days = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     return day <= days[month - 1]
@@ -124,11 +125,12 @@ enum GoBase64 {
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
     // Fast path: valid input usually has only Base64 characters before its last two bytes.
-    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isBase64Digit($0) }
+    let isDigit = digitTable
+    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isDigit[Int($0)] }
     let start = hasOnlyDigits ? max(0, bytes.count - 2) : 0
     var digits = start
     for (offset, byte) in zip(start..., bytes[start...]) where byte != 0x0A && byte != 0x0D {
-      guard isBase64Digit(byte) else {
+      guard isDigit[Int(byte)] else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -152,12 +154,10 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  /// Whether a byte is in the Base64 alphabet. It has no branches, so that it can be vectorized.
-  private static func isBase64Digit(_ byte: UInt8) -> Bool {
-    let isLetter: UInt8 = (byte | 0x20) &- UInt8(ascii: "a") < 26 ? 1 : 0
-    // In ASCII, the slash directly precedes the decimal digits.
-    let isSlashOrDecimal: UInt8 = byte &- UInt8(ascii: "/") < 11 ? 1 : 0
-    return isLetter | isSlashOrDecimal | (byte == UInt8(ascii: "+") ? 1 : 0) != 0
+  /// Whether each byte is in the Base64 alphabet. Comparisons are compiled to branches, which
+  /// cannot be predicted for compressed data.
+  private static let digitTable: [Bool] = (UInt8.min...UInt8.max).map {
+    $0.isLetterOrDigit || $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "/")
   }
 }
 

@@ -42,12 +42,19 @@ public struct Schema: Sendable {
 
   /// Returns the index of a kind's type, or nil for a custom kind, regardless of its name.
   func typeIndex(of kind: Kind) -> Int? {
-    kind.isCustom ? nil : typeIndex(apiVersion: kind.apiVersion, kind: kind.name)
+    kind.isCustom ? nil : kind.schemaTypeIndex
   }
 
   func typeIndex(apiVersion: String, kind: String) -> Int? {
     kinds["\(apiVersion)/\(kind)"] ?? kinds["*/\(kind)"]
   }
+}
+
+/// A check that needs no type, whose success is cached on shared JSON subtrees. The numbers are
+/// above those of `TypeSchema.cacheKey`.
+enum UntypedCheck: UInt16 {
+  case canonical = 0xFFFE
+  case sorted
 }
 
 /// One type of an API.
@@ -132,7 +139,12 @@ public final class TypeSchema: Sendable {
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
   /// Returns an index into `fields`. For so few names, a linear search is faster than hashing.
-  func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasSameBytes(of: name) } }
+  func index(ofField name: String) -> Int? {
+    let fieldNames = fieldNames
+    let names = fieldNames.span
+    for index in names.indices where names[index].hasSameBytes(of: name) { return index }
+    return nil
+  }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {

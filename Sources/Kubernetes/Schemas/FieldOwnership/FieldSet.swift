@@ -30,14 +30,17 @@ public struct FieldSet: Hashable, Sendable {
 
   /// Creates a set from nodes in any order. Duplicates are merged, and empty nodes are omitted.
   init(_ nodes: [Node]) {
-    self.nodes = nodes.contains(where: \.isEmpty) ? nodes.filter { !$0.isEmpty } : nodes
+    self.nodes = nodes
+    if nodes.indices.contains(where: { nodes[$0].isEmpty }) {
+      self.nodes.removeAll(where: \.isEmpty)
+    }
     if isStrictlyAscending { return }
     self.nodes.sort { $0.element < $1.element }
     if !isStrictlyAscending { mergeDuplicates() }
   }
 
   private var isStrictlyAscending: Bool {
-    nodes.indices.dropFirst().allSatisfy { nodes[$0 - 1].element < nodes[$0].element }
+    nodes.count < 2 || (1..<nodes.count).allSatisfy { nodes[$0 - 1].element < nodes[$0].element }
   }
 
   private mutating func mergeDuplicates() {
@@ -141,7 +144,7 @@ extension FieldSet {
 
   /// Returns the set without these paths and everything below them.
   public func removing(_ other: FieldSet) -> FieldSet {
-    if isEmpty || other.isEmpty { return self }
+    guard !isEmpty, other.nodes.contains(where: { self[$0.element] != nil }) else { return self }
     return combined(with: other) { left, right in
       guard let left, let right else { return left }
       guard !right.isMember else { return nil }
@@ -217,6 +220,26 @@ extension FieldSet {
       members.append(JSONObject.Member(name: node.element.memberName, value: .object(children)))
     }
     return JSONObject(distinct: members)
+  }
+
+  /// The same as `json`, but held as text if possible, so that no tree is built.
+  var compactJSON: JSONObject {
+    var buffer = ByteBuffer(capacity: 512)
+    write(into: &buffer)
+    return JSONObject(compactText: buffer.take()) ?? json
+  }
+
+  /// Writes `json` as compact text.
+  func write(into buffer: inout ByteBuffer, isMember: Bool = false) {
+    buffer.write(UInt8(ascii: "{"))
+    if isMember && !isEmpty { buffer.write(#"".":{},"#) }
+    for index in nodes.indices {
+      if index > 0 { buffer.write(UInt8(ascii: ",")) }
+      nodes[index].element.writeMemberName(into: &buffer)
+      buffer.write(UInt8(ascii: ":"))
+      nodes[index].children.write(into: &buffer, isMember: nodes[index].isMember)
+    }
+    buffer.write(UInt8(ascii: "}"))
   }
 
   /// Parses a `fieldsV1`. Throws for input that Kubernetes' decoder rejects.

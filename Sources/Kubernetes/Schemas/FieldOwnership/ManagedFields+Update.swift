@@ -33,15 +33,23 @@ extension ManagedFields {
   ) {
     var managed = initialFields(of: manager, from: old, to: new)
     let provided = new["metadata"]?["managedFields"]
-    new.editMember("metadata") { $0["managedFields"] = nil }
-    if old != nil && managed.isEmpty { return }
+    let isKept = provided == old?["metadata"]?["managedFields"]
+    let isTracked = old == nil || !managed.isEmpty
+    // If the list is the old one, it stays for now, so that unchanged metadata compares as equal.
+    if !isKept || !isTracked || provided == nil {
+      new.editMember("metadata") { $0["managedFields"] = nil }
+    }
+    guard isTracked else { return }
     let isChanged = managed.updateOwnership(
       by: manager, from: old ?? MergeSchemaTable.forKind(kind).zeroObject(of: kind), to: new,
-      of: kind,
-      at: now)
+      of: kind, at: now)
     // Unchanged managed fields keep their original JSON.
-    let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
-    new.editMember("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
+    let recorded = !isChanged && isKept ? provided : managed.json
+    new.editMember("metadata") { metadata in
+      // Removing the member first makes it the last one.
+      metadata["managedFields"] = nil
+      metadata["managedFields"] = recorded
+    }
   }
 
   /// Returns the managed fields that a write starts from.
@@ -67,15 +75,15 @@ extension ManagedFields {
     let comparison = Self.comparison(from: old, to: new, of: kind, manager.subresource)
     guard !comparison.isEmpty else { return false }
     let affected = comparison.changed.union(comparison.removed)
-    for entryIndex in entries.indices { entries[entryIndex].remove(affected) }
     let acquired = comparison.changed.subtracting(Self.unowned)
-    if !acquired.isEmpty {
-      let entryIndex = entryIndex(of: manager) ?? entries.count
-      if entryIndex == entries.count {
-        entries.append(Entry(manager: manager, time: nil, fields: FieldSet()))
-      }
-      entries[entryIndex].fields = entries[entryIndex].fields.union(acquired)
-      entries[entryIndex].time = now.rfc3339
+    let writerIndex = acquired.isEmpty ? nil : entryIndex(of: manager)
+    let removal = FieldSetEdit(removing: affected)
+    for index in entries.indices where index != writerIndex { entries[index].apply(removal) }
+    if let writerIndex {
+      entries[writerIndex].apply(FieldSetEdit(removing: affected, adding: acquired))
+      entries[writerIndex].time = now.rfc3339
+    } else if !acquired.isEmpty {
+      entries.append(Entry(manager: manager, time: now.rfc3339, fields: acquired))
     }
     entries.removeAll(where: \.isEmpty)
     mergeOldestUpdates()
