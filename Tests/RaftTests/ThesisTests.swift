@@ -135,12 +135,33 @@ import Testing
     #expect(cluster[3].readResults[ReadContext(5)] == .some(2))
   }
 
+  @Test func `6.4 a follower's request replaces the heartbeat round only if two are a quorum`() {
+    let cases: [(voters: [UInt64], learners: [UInt64], isImmediate: Bool)] = [
+      ([1, 2, 3], [], true), ([1, 2, 3, 4], [], false), ([1, 2, 4], [3], false),
+    ]
+    for (voters, learners, isImmediate) in cases {
+      var cluster = TestCluster(voters: voters, learners: learners)
+      cluster.elect(1)
+      cluster.step(3, .read(ReadContext(5)))
+      cluster.deliver(at: 0)
+      #expect((cluster.network.map(\.to) == [3]) == isImmediate)
+      cluster.runUntilIdle()
+      #expect(cluster[3].readResults[ReadContext(5)] == .some(1))
+    }
+  }
+
+  @Test func `6.4 a replaced leader serves no read for a follower that is in a later term`() {
+    var cluster = TestCluster(voters: [1, 2, 3])
+    cluster.elect(1)
+    let responses = cluster.receive(1, from: 3, term: 2, .readIndex(ReadContext(5)))
+    #expect(responses.map(\.body) == [.readIndexResponse(ReadContext(5), nil)])
+  }
+
   @Test func `6.4 a read index response from before a restart does not complete a new read`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(3, .read(ReadContext(1)))
     cluster.deliver(at: 0)
-    for _ in 0..<4 { cluster.deliver(at: 0) }
     let late = cluster.network.filter { message in
       if case .readIndexResponse = message.body { return true }
       return false

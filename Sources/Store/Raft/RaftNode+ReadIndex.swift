@@ -34,11 +34,26 @@ extension RaftNode {
   mutating func receiveReadIndex(
     _ requestID: ReadContext, from peer: NodeID, into effects: inout [RaftEffect]
   ) {
+    if isLeaderSettled, isQuorum(with: peer) {
+      // The peer sent its request in this term and after the read began, so the request proves as
+      // much as a heartbeat response. No later term had a leader when the read began.
+      return send(.readIndexResponse(requestID, commitIndex), to: peer, into: &effects)
+    }
     guard role == .leader, leadership.readRounds.add(.remote(peer, requestID)) else {
       send(.readIndexResponse(requestID, nil), to: peer, into: &effects)
       return
     }
     startReadRound(into: &effects)
+  }
+
+  /// Whether this node is the leader and may use its commit index as a read index.
+  private var isLeaderSettled: Bool {
+    hasCommittedInTerm || (role == .leader && settings.plantedBug.is(.readBeforeFirstCommit))
+  }
+
+  /// Whether this node and the peer together are a quorum.
+  private func isQuorum(with peer: NodeID) -> Bool {
+    Quorum.voteResult(of: log.configuration) { $0 == id || $0 == peer } == .won
   }
 
   mutating func receiveReadIndexResponse(
@@ -55,7 +70,6 @@ extension RaftNode {
   /// Starts a round (a quorum check by heartbeat) for the waiting reads, if this leader has
   /// committed an entry of its own term (thesis §6.4, step 1).
   mutating func startReadRound(into effects: inout [RaftEffect]) {
-    let isLeaderSettled = hasCommittedInTerm || settings.plantedBug.is(.readBeforeFirstCommit)
     guard isLeaderSettled, leadership.readRounds.startRound(at: commitIndex) else { return }
     broadcastHeartbeat(into: &effects)
     confirmReads(into: &effects)
