@@ -37,6 +37,28 @@ import Testing
     #expect(cluster[1].node.role != .leader)
   }
 
+  @Test(arguments: UInt64(1)...5)
+  func `6.2 idle followers get every heartbeat and respond once per quorum check`(seed: UInt64) {
+    var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
+    cluster.elect(1)
+    var senders: [NodeID] = []
+    for _ in 0..<49 {
+      for id in UInt64(1)...3 { cluster.tick(id) }
+      cluster.runUntilIdle { message in
+        senders.append(message.from)
+        return false
+      }
+    }
+    let counts = cluster.ids.map { id in senders.count { $0 == id } }
+    #expect(counts == [2 * 49, 5, 5])
+    #expect(cluster.ids.allSatisfy { cluster[$0.value].node.leader == 1 })
+    for _ in 0..<11 {
+      cluster.tick(1)
+      cluster.runUntilIdle { _ in true }
+    }
+    #expect(cluster[1].node.role == .follower)
+  }
+
   @Test func `losing the connection to the leader immediately starts only a pre-vote`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
@@ -97,10 +119,8 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(1)))
-    cluster.runUntilIdle()
-    cluster.tick(1)
     let old = cluster.network
-    cluster.network = []
+    cluster.runUntilIdle()
     cluster.step(1, .read(ReadContext(2)))
     cluster.network = old
     cluster.runUntilIdle()

@@ -25,7 +25,7 @@ public struct Message: Hashable, Sendable {
     /// AppendEntries (Raft §5.3). `entries` directly follow `previous`, and may be empty.
     case append(previous: EntryID, entries: [Entry], commit: LogIndex)
     /// Advances the commit index to an index acknowledged by the receiver in this term. It has no
-    /// response.
+    /// response, and also serves as a heartbeat that needs none.
     case commit(LogIndex)
     /// The follower has persisted the log up to `match`.
     case appendAccepted(match: LogIndex)

@@ -32,6 +32,8 @@ struct Progress {
   private(set) var sentCommit = LogIndex.zero
   /// Whether the peer has responded since the last quorum check.
   var isActive: Bool
+  /// Whether the peer has responded to a heartbeat since the last quorum check.
+  var hasAnsweredHeartbeat = false
   /// The number of the latest ReadIndex quorum check that the peer confirmed.
   var readRound: UInt64 = 0
 
@@ -47,6 +49,12 @@ struct Progress {
     case .replicate: inflights.bytes < inflightBytesMax
     case .snapshot: false
     }
+  }
+
+  /// Whether a heartbeat response could tell the leader anything new: that the peer is active,
+  /// that it has missed an append, or that it confirms a read.
+  func needsHeartbeatResponse(lastIndex: LogIndex, newestReadRound: UInt64) -> Bool {
+    !hasAnsweredHeartbeat || phase != .replicate || match < lastIndex || readRound < newestReadRound
   }
 
   mutating func recordAppend(through last: LogIndex, bytes: Int, commit: LogIndex) {

@@ -48,23 +48,31 @@ extension RaftNode {
     }
     for peerIndex in leaderState.progress.indices {
       leadership.progress[peerIndex].isActive = false
+      leadership.progress[peerIndex].hasAnsweredHeartbeat = false
     }
     return outcome == .won
   }
 
+  /// Sends a heartbeat to each peer. If no response is needed, it is sent as a commit message,
+  /// which also resets the peer's election timer.
   mutating func broadcastHeartbeat(into effects: inout [RaftEffect]) {
     let read = leadership.readRounds.newest
     for peerIndex in leadership.progress.indices {
       let peer = leadership.progress[peerIndex].id
       let commit = min(commitIndex, leadership.progress[peerIndex].match)
       leadership.progress[peerIndex].recordSentCommit(commit)
-      send(.heartbeat(commit: commit, read: read), to: peer, into: &effects)
+      let needsResponse = leadership.progress[peerIndex].needsHeartbeatResponse(
+        lastIndex: log.last.index, newestReadRound: read)
+      let body: Message.Body =
+        needsResponse ? .heartbeat(commit: commit, read: read) : .commit(commit)
+      send(body, to: peer, into: &effects)
     }
   }
 
   mutating func handleHeartbeatResponse(
     at peerIndex: Int, read: UInt64, into effects: inout [RaftEffect]
   ) {
+    leadership.progress[peerIndex].hasAnsweredHeartbeat = true
     leadership.progress[peerIndex].resumeProbe()
     if leadership.progress[peerIndex].match < log.last.index {
       replicate(to: peerIndex, into: &effects)

@@ -289,12 +289,13 @@ public struct StoreMember: ~Copyable, Core {
       guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
         return output.send(.bootstrapCheck, to: peer)
       }
-      // A heartbeat's commit index never exceeds what this member has acknowledged as durable, so a
-      // higher index than the log's last one means that the disk was rolled back.
-      if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
-        message.term >= raft.term
-      {
+      switch message.body {
+      case .heartbeat(let acknowledged, _), .commit(let acknowledged):
+        // This commit index never exceeds what this member has acknowledged as durable, so a higher
+        // index than the log's last one means that the disk was rolled back.
+        guard acknowledged > raft.lastIndex, message.term >= raft.term else { break }
         return output.stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
+      default: break
       }
       stepRaft(.received(message))
     case .forward(let incarnation, let number, let term, let commands):
