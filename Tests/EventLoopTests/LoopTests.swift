@@ -72,6 +72,23 @@ import Testing
     #expect(loop.timerCount == 0)
   }
 
+  @Test func `a timer with a tolerance runs only when another event wakes the loop`() throws {
+    let loop = try EventLoop()
+    var count = 0
+    let timer = loop.scheduleRepeating(every: .nanoseconds(1), tolerance: .seconds(3600)) {
+      count += 1
+    }
+    var hasWoken = false
+    loop.schedule(after: .milliseconds(5)) { hasWoken = true }
+    #expect(finishes(loop) { hasWoken })
+    #expect(count >= 1 && count <= Int(loop.iterationCount))
+    timer.tolerance = .zero
+    #expect(finishes(loop) { count >= 10 })
+    timer.cancel()
+    timer.tolerance = .seconds(1)
+    #expect(loop.timerCount == 0)
+  }
+
   @Test func `the phases of a loop iteration run in order`() throws {
     let loop = try EventLoop()
     var events: [String] = []

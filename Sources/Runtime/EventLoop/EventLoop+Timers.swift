@@ -110,13 +110,13 @@ extension EventLoop {
   public var timerCount: Int { timers.count }
 
   /// Runs `body` every `interval`, starting after the first interval. Runs missed by a stalled loop
-  /// are skipped.
+  /// are skipped. See `RepeatingTimer.tolerance`.
   public func scheduleRepeating(
-    every interval: Duration, _ body: @escaping () -> Void
+    every interval: Duration, tolerance: Duration = .zero, _ body: @escaping () -> Void
   ) -> RepeatingTimer {
     preconditionOnLoop()
     precondition(interval > .zero, "an interval is positive")
-    return RepeatingTimer(loop: self, interval: interval, body: body)
+    return RepeatingTimer(loop: self, interval: interval, tolerance: tolerance, body: body)
   }
 }
 
@@ -126,26 +126,48 @@ public final class RepeatingTimer {
   private let interval: Duration
   private let body: () -> Void
   private var deadline: Instant
+  /// The timer that wakes the loop. Nil after `cancel`.
   private var timer: LoopTimer?
+  /// The timer in `EventLoop.passiveTimers`, if there is a tolerance.
+  private var passiveTimer: LoopTimer?
 
-  init(loop: EventLoop, interval: Duration, body: @escaping () -> Void) {
+  /// How long a run may wait for another event to wake the loop, which saves a wakeup. A delayed
+  /// run does not delay the later ones.
+  public var tolerance: Duration {
+    didSet { if tolerance != oldValue, timer != nil { reschedule() } }
+  }
+
+  init(loop: EventLoop, interval: Duration, tolerance: Duration, body: @escaping () -> Void) {
     self.loop = loop
     self.interval = interval
+    self.tolerance = tolerance
     self.body = body
     deadline = Machine.now() + interval
-    timer = loop.timers.add(deadline) { self.fire() }
+    reschedule()
   }
 
   public func cancel() {
     loop.preconditionOnLoop()
     if let timer { loop.cancel(timer) }
-    timer = nil
+    if let passiveTimer { _ = loop.passiveTimers.remove(passiveTimer) }
+    (timer, passiveTimer) = (nil, nil)
+  }
+
+  /// Runs the body now if the tolerance has delayed it, so that it precedes the caller's event.
+  public func fireIfDelayed() {
+    if passiveTimer != nil, deadline <= loop.now { fire() }
+  }
+
+  private func reschedule() {
+    cancel()
+    timer = loop.timers.add(deadline + tolerance) { self.fire() }
+    if tolerance > .zero { passiveTimer = loop.passiveTimers.add(deadline) { self.fire() } }
   }
 
   private func fire() {
     // Advance from the previous deadline, so that the rate does not drift with the loop's latency.
     deadline = max(deadline + interval, Machine.now())
-    timer = loop.timers.add(deadline) { self.fire() }
+    reschedule()
     body()
   }
 }

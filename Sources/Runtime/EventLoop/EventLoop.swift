@@ -34,6 +34,8 @@ struct ClosureBox {
   private var ready: [(data: UInt64, readiness: Epoll.Readiness)] = []
 
   var timers = TimerQueue()
+  /// Timers that do not wake the loop. They run in the first iteration after their deadline.
+  var passiveTimers = TimerQueue()
   private var localWork: [WorkItem] = []
   private var runningWork: [WorkItem] = []
   private var iterationEndHooks: [ClosureBox] = []
@@ -161,6 +163,7 @@ struct ClosureBox {
     now = Machine.now()
     for event in ready { dispatchReadiness(event.data, event.readiness) }
     while let timer = timers.popDueCallback(now) { timer.run() }
+    while let timer = passiveTimers.popDueCallback(now) { timer.run() }
     runSubmittedWork()
     // Hooks may add end-of-iteration work, such as flushing a connection.
     for hook in iterationEndHooks { hook.run() }

@@ -29,7 +29,9 @@ final class StoreServer: PeerTransportDelegate {
   /// The start time and latency histogram of each pending disk submission that contains a sync.
   private var pendingSyncs: [DiskRequestID: (at: Instant, seconds: Histogram)] = [:]
   private var isResumeScheduled = false
-  private var timers: [RepeatingTimer] = []
+  private var tickTimer: RepeatingTimer?
+  private var verificationTimer: RepeatingTimer?
+  private var hasReceivedFrameSinceTick = false
   private var phase = Phase.serving
   private var isDamaged = false
   private var hasFoundDamageAtExit = false
@@ -98,11 +100,11 @@ final class StoreServer: PeerTransportDelegate {
       recordStepDuration(duration)
       scheduleDeferredWork()
     }
-    timers.append(
-      loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
-    timers.append(
-      loop.scheduleRepeating(every: BackgroundFileVerifier.period) { [self] in verifyStoredFiles() }
-    )
+    let heartbeat = configuration.heartbeatInterval
+    tickTimer = loop.scheduleRepeating(every: heartbeat) { [self] in tick() }
+    verificationTimer = loop.scheduleRepeating(
+      every: BackgroundFileVerifier.period, tolerance: .milliseconds(100)
+    ) { [self] in verifyStoredFiles() }
     peers.setIdentity(clusterIdentity.identity)
     peers.currentMemberList = { [unowned self] in host.core.reportedMemberList }
     peers.onRemoval = { [unowned self] in host.enqueue(.removed) }
@@ -157,6 +159,11 @@ final class StoreServer: PeerTransportDelegate {
         by: UInt64(max(0, clusterIdentity.memberList.members.count - 1)))
     }
     lastTick = loop.now
+    // A follower handles its next tick together with the next heartbeat. If none arrives, its ticks
+    // are on time again long before the election timeout.
+    let expectsHeartbeat = stats.role == .follower && hasReceivedFrameSinceTick
+    tickTimer?.tolerance = expectsHeartbeat ? configuration.heartbeatInterval : .zero
+    hasReceivedFrameSinceTick = false
   }
 
   private func recordStepDuration(_ duration: Duration) {
@@ -182,6 +189,9 @@ final class StoreServer: PeerTransportDelegate {
   func peerDisconnected(_ peer: NodeID) { host.enqueue(.disconnected(peer)) }
 
   func peerReceived(_ frame: Bytes, from peer: NodeID) {
+    // A tick that was due before a heartbeat must not count toward the next election timeout.
+    tickTimer?.fireIfDelayed()
+    hasReceivedFrameSinceTick = true
     peerMetrics[peer].receivedBytes.increment(by: UInt64(frame.count))
     host.enqueue(.received(frame, from: peer))
   }
@@ -270,6 +280,7 @@ final class StoreServer: PeerTransportDelegate {
   private func log(_ report: MemberNotification) {
     switch report {
     case .roleChanged(let change):
+      tickTimer?.tolerance = .zero
       logger.info(
         "raft role changed",
         [
@@ -518,7 +529,8 @@ final class StoreServer: PeerTransportDelegate {
     if case .stopped = phase { return }
     phase = .stopped(termination)
     host.close()
-    for timer in timers { timer.cancel() }
+    tickTimer?.cancel()
+    verificationTimer?.cancel()
     clients?.close()
     peers?.close()
     // Pending responses are still sent at the end of this iteration.

@@ -254,7 +254,8 @@ public final class HTTPServer {
     listeners.append(listener)
     // One timer for all connections is cheaper than one per connection.
     if sweepTimer == nil {
-      sweepTimer = loop.scheduleRepeating(every: Self.sweepInterval) { [self] in checkTimeouts() }
+      sweepTimer = loop.scheduleRepeating(every: Self.sweepInterval, tolerance: .milliseconds(100))
+      { [self] in checkTimeouts() }
     }
     return listener.address
   }

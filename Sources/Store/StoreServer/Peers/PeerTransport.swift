@@ -153,7 +153,8 @@ package final class PeerTransport: Network {
 
   package func dialAll() {
     for peer in outgoing.values { peer.dial() }
-    stallTimer = loop.scheduleRepeating(every: .seconds(1)) { [self] in
+    stallTimer = loop.scheduleRepeating(every: .seconds(1), tolerance: .milliseconds(100)) {
+      [self] in
       for peer in outgoing.values { peer.closeIfStalled() }
     }
   }
