@@ -39,6 +39,8 @@ struct AutoCompactor {
   /// The samples, oldest first. The first is the newest one older than the retention, if there is
   /// one.
   private var samples = Deque<(at: Instant, revision: Int64)>()
+  /// The time between two samples in periodic mode.
+  private var sampleInterval = Duration.zero
   private var nextAttempt: Instant
   /// The last proposed compaction, until it is known to be applied.
   private var proposed: (at: Instant, revision: Int64)?
@@ -51,6 +53,8 @@ struct AutoCompactor {
     case .off: nextAttempt = start
     case .periodic(let retention):
       precondition(retention > .zero, "a retention is above zero")
+      let period = min(retention, Self.periodMax)
+      sampleInterval = max(period / Self.samplesPerPeriod, retention / Self.samplesMax)
       nextAttempt = start
     case .revisions(let retained):
       precondition(retained > 0, "one revision is kept at least")
@@ -74,8 +78,7 @@ struct AutoCompactor {
     at now: Instant, _ status: Status, _ retention: Duration
   ) -> Int64? {
     let period = min(retention, Self.periodMax)
-    let interval = max(period / Self.samplesPerPeriod, retention / Self.samplesMax)
-    if samples.last.map({ now - $0.at >= interval }) ?? true {
+    if samples.last.map({ now - $0.at >= sampleInterval }) ?? true {
       samples.append((now, status.revision))
     }
     while samples.count > 1, now - samples[1].at >= retention { _ = samples.popFirst() }
@@ -85,7 +88,7 @@ struct AutoCompactor {
     else { return nil }
     // Retry soon in case the proposal is lost. If it is applied, the next period counts from now.
     proposed = (now, oldest.revision)
-    nextAttempt = now + interval
+    nextAttempt = now + sampleInterval
     return oldest.revision
   }
 

@@ -90,6 +90,14 @@ public struct MemberConfiguration: Sendable {
   /// This member's name and peer URLs, as configured at startup.
   var localMember: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
 
+  /// The record that this member publishes about itself.
+  var localRecord: MemberRecord {
+    var member = localMember
+    member.clientURLs = clientURLs
+    return MemberRecord(
+      member: member, format: format, comparesHashes: true, acceptsLargeFrames: true)
+  }
+
   /// The request timeout. As in etcd, it is 5 s for the disk and network plus two election
   /// timeouts.
   public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }

@@ -155,11 +155,7 @@ extension StoreMember {
       membership.memberList[configuration.id] != nil,
       !systemProposals.isPending(.attributes, pendingWrites)
     else { return }
-    var member = configuration.localMember
-    member.clientURLs = configuration.clientURLs
-    let record = MemberRecord(
-      member: member, format: configuration.format, comparesHashes: true, acceptsLargeFrames: true
-    ).encoded
+    let record = encodedRecord
     let published = keySpace.memberAttributes.first { $0.member == configuration.id }
     if published?.record == record { return }
     // Peers may now know this member from the attributes that this process publishes, so ignore

@@ -69,6 +69,8 @@ public struct StoreMember: ~Copyable, Core {
 
   // The state of replication and storage.
   var membership: MembershipState
+  /// The `MemberRecord` that this member publishes, which every tick compares with the stored one.
+  let encodedRecord: Bytes
   var checkpoint: Checkpointer
   var snapshots: SnapshotReceiver
   private var raftFrames = RaftFrameEncoder()

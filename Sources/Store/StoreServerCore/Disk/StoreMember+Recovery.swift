@@ -67,6 +67,7 @@ extension StoreMember {
     membership = MembershipState(
       configuration: stored.checkpoint.snapshot.configuration,
       memberList: configuration.initialMemberList)
+    encodedRecord = configuration.localRecord.encoded
     bootstrapCheck = BootstrapCheck(
       hasEmptyLog: raft.term == .zero && raft.lastIndex == .zero
         && configuration.initialMemberList.members.count > 1)
