@@ -19,7 +19,7 @@ import Testing
     loop = try EventLoop()
     let outcomes = Outcomes()
     self.outcomes = outcomes
-    disk = try DiskThread(root: root, loop: loop) { token, error in
+    disk = try DiskThread(root: root, logDirectory: "wal", loop: loop) { token, error in
       outcomes.list.append((token.value, error))
     }
   }
@@ -67,6 +67,45 @@ import Testing
     #expect(try disk.read("b", offset: 10, count: 3) == "ten")
     #expect(try disk.read("b", offset: 98, count: 100) == "end+")
     #expect(try disk.read("b", offset: 102, count: 1).isEmpty)
+  }
+
+  @Test(arguments: UInt64(1)...4)
+  func `appends in the log directory store the same bytes as other writes`(seed: UInt64) throws {
+    var random = PRNG(seed: seed)
+    // Half of the files end within a block.
+    let size = (1 << 20) + Int(seed % 2) * 512
+    let files: [FilePath] = ["wal/a", "a"]
+    #expect(run([.makeDirectory("wal")] + files.map { .create($0, size: size) }) == nil)
+    var offset = 0
+    while offset < size {
+      var writes: [(offset: UInt64, bytes: Bytes)] = []
+      for _ in 0...random.randomBelow(3) {
+        let countMax = [600, 600, 9_000, 9_000, 70_000][random.randomBelow(5)]
+        let isLarge = offset > 200_000 && offset < 400_000
+        let count = min(size - offset, isLarge ? 600_000 : random.randomBelow(countMax))
+        let byte = UInt8(1 + random.randomBelow(255))
+        writes.append((UInt64(offset), Bytes([UInt8](repeating: byte, count: count))))
+        offset += count
+      }
+      let operations = files.flatMap { file in
+        writes.map { DiskOperation.write(file, offset: $0.offset, $0.bytes) }
+      }
+      // Recovery writes with `perform`, which uses the page cache.
+      if random.randomBelow(5) == 0 {
+        try disk.perform(operations)
+      } else {
+        #expect(run(operations) == nil)
+      }
+    }
+    let expected = try Files.read(root + "/a")
+    #expect(expected.count == size)
+    #expect(try Files.read(root + "/wal/a") == expected)
+    // Some file systems do not support direct I/O.
+    guard let direct = try? Files.open(root + "/wal/a", [.read, .direct]) else { return }
+    for start in [0, 4096, size - 100, size, random.randomBelow(size)] {
+      let bytes = try direct.readDirect(10_000, at: UInt64(start))
+      #expect(bytes == expected.dropFirst(start).prefix(10_000))
+    }
   }
 
   @Test func `a rename over an open file replaces it with the new file`() throws {

@@ -371,6 +371,7 @@ int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
   if (flags & CLINUX_DIRECTORY) system |= O_DIRECTORY;
   if (flags & CLINUX_NONBLOCKING) system |= O_NONBLOCK;
   if (flags & CLINUX_NO_FOLLOW) system |= O_NOFOLLOW;
+  if (flags & CLINUX_DIRECT) system |= O_DIRECT;
   for (;;) {
     int fd = openat(directory, path, system, mode);
     if (fd >= 0) return fd;

@@ -19,6 +19,8 @@ public struct OpenOptions: OptionSet, Sendable {
   public static let directory = OpenOptions(rawValue: 64)
   public static let nonblocking = OpenOptions(rawValue: 128)
   public static let noFollow = OpenOptions(rawValue: 256)
+  /// Bypasses the page cache. Use the descriptor with `readDirect` and `writeDirect`.
+  public static let direct = OpenOptions(rawValue: 512)
 }
 
 /// The metadata of a file, stat(2).

@@ -4,6 +4,8 @@ internal import Linux
 /// The files under one directory, with a cache of open descriptors. Used by one thread at a time.
 struct DiskDirectory: ~Copyable {
   private let root: FileDescriptor
+  /// The directory whose files are appended to with direct I/O.
+  private let logDirectory: FilePath?
   /// The open files. There are few: log segments and a checkpoint in progress.
   private var openFiles: [FilePath: OpenFile] = [:]
   private var useCount: UInt64 = 0
@@ -12,14 +14,32 @@ struct DiskDirectory: ~Copyable {
 
   private final class OpenFile {
     let descriptor: FileDescriptor
+    /// Nil outside the log directory, and on file systems without direct I/O.
+    let appender: DirectAppender?
     var lastUse: UInt64 = 0
 
-    init(_ descriptor: consuming FileDescriptor) {
+    init(_ descriptor: consuming FileDescriptor, appender: DirectAppender?) {
       self.descriptor = descriptor
+      self.appender = appender
+    }
+
+    func append(_ chunks: [Bytes], at offset: UInt64) throws(Errno) {
+      if try appender?.append(chunks, at: offset) == true { return }
+      try write(chunks, at: offset)
+    }
+
+    func write(_ chunks: [Bytes], at offset: UInt64) throws(Errno) {
+      appender?.invalidateTail()
+      var offset = offset
+      for chunk in chunks {
+        try descriptor.write(chunk, at: offset)
+        offset += UInt64(chunk.count)
+      }
     }
   }
 
-  init(root path: String) throws(Errno) {
+  init(root path: String, logDirectory: FilePath?) throws(Errno) {
+    self.logDirectory = logDirectory
     root = try Files.open(path, [.read, .directory])
   }
 
@@ -29,7 +49,7 @@ struct DiskDirectory: ~Copyable {
       case .makeDirectory(let path): try createDirectory(path)
       case .create(let path, let size): try create(path, size: size)
       case .write(let path, let offset, let bytes):
-        try openFile(path).descriptor.write(bytes, at: offset)
+        try openFile(path).write([bytes], at: offset)
       case .sync(let path): try openFile(path).descriptor.syncData()
       case .syncDirectory(nil): try root.sync()
       case .syncDirectory(let path?):
@@ -46,6 +66,15 @@ struct DiskDirectory: ~Copyable {
       }
     } catch {
       throw Self.diskError(error, Self.path(of: operation))
+    }
+  }
+
+  /// Writes consecutive chunks. In the log directory, zeros may replace the bytes that follow them.
+  mutating func append(_ chunks: [Bytes], to path: FilePath, at offset: UInt64) throws(DiskError) {
+    do {
+      try openFile(path).append(chunks, at: offset)
+    } catch {
+      throw Self.diskError(error, path)
     }
   }
 
@@ -86,14 +115,22 @@ struct DiskDirectory: ~Copyable {
   private mutating func create(_ path: FilePath, size: Int) throws(Errno) {
     openFiles[path] = nil
     let descriptor = try Files.open(path.text, in: root, [.read, .write, .create, .truncate])
+    let file = OpenFile(descriptor, appender: openAppender(path))
     // Write zeros instead of only using fallocate, because unwritten extents cost a journal entry
     // at each later sync.
     let zeros = Bytes(Array(repeating: 0, count: min(size, DiskOperation.fillBytesMax)))
-    for offset in stride(from: 0, to: size, by: DiskOperation.fillBytesMax) {
-      try descriptor.write(zeros.prefix(size - offset), at: UInt64(offset))
+    for start in stride(from: 0, to: size, by: DirectAppender.chunkBytesMax) {
+      let end = min(size, start + DirectAppender.chunkBytesMax)
+      let chunks = stride(from: start, to: end, by: zeros.count).map { zeros.prefix(end - $0) }
+      try file.append(chunks, at: UInt64(start))
     }
-    if size > 0 { try descriptor.syncData() }
-    cache(OpenFile(descriptor), as: path)
+    if size > 0 { try file.descriptor.syncData() }
+    cache(file, as: path)
+  }
+
+  private func openAppender(_ path: FilePath) -> DirectAppender? {
+    guard let logDirectory, path.directory == logDirectory else { return nil }
+    return try? DirectAppender(path, in: root)
   }
 
   private mutating func openFile(_ path: FilePath) throws(Errno) -> OpenFile {
@@ -102,7 +139,8 @@ struct DiskDirectory: ~Copyable {
       file.lastUse = useCount
       return file
     }
-    let file = OpenFile(try Files.open(path.text, in: root, [.read, .write]))
+    let descriptor = try Files.open(path.text, in: root, [.read, .write])
+    let file = OpenFile(descriptor, appender: openAppender(path))
     cache(file, as: path)
     return file
   }

@@ -26,13 +26,16 @@ public final class DiskThread: Disk, @unchecked Sendable {
 
   /// Starts the thread. `root` must be an existing directory. `completion` runs on the loop, once
   /// per submission and in order; a nil error means that every operation succeeded.
+  ///
+  /// The files in `logDirectory` are written with direct I/O. A submitted write to one of them must
+  /// be an append, because zeros may replace the bytes after it. `perform` has no such restriction.
   public init(
-    root: String, loop: EventLoop,
+    root: String, logDirectory: FilePath? = nil, loop: EventLoop,
     completion: @escaping (DiskRequestID, DiskError?) -> Void
   ) throws(Errno) {
     self.loop = loop
     self.completion = LoopBound(completion, on: loop)
-    directory = Mutex(try DiskDirectory(root: root))
+    directory = Mutex(try DiskDirectory(root: root, logDirectory: logDirectory))
     available = try EventDescriptor(blocking: true)
     try Thread.start(name: "disk") { [self] in runSubmissionLoop() }
   }
@@ -72,24 +75,38 @@ public final class DiskThread: Disk, @unchecked Sendable {
 
   private func performReturningError(of operations: [DiskOperation]) -> DiskError? {
     do throws(DiskError) {
-      try perform(operations)
+      try performSubmitted(operations)
       return nil
     } catch {
       return error
     }
   }
 
-  public func perform(_ operations: [DiskOperation]) throws(DiskError) {
+  /// Runs the operations, and combines consecutive writes to a file.
+  private func performSubmitted(_ operations: [DiskOperation]) throws(DiskError) {
     try directory.withLock { directory throws(DiskError) in
-      for operation in operations {
-        guard case .write = operation else {
+      var remaining = operations[...]
+      while let operation = remaining.popFirst() {
+        guard case .write(let path, let offset, let bytes) = operation else {
           try directory.perform(operation)
           continue
         }
+        var (chunks, end) = ([bytes], offset + UInt64(bytes.count))
+        while case .write(path, end, let next)? = remaining.first {
+          chunks.append(next)
+          end += UInt64(next.count)
+          remaining.removeFirst()
+        }
         let start = Machine.now()
-        try directory.perform(operation)
+        try directory.append(chunks, to: path, at: offset)
         writeNanoseconds.wrappingAdd((Machine.now() - start).nanoseconds, ordering: .relaxed)
       }
+    }
+  }
+
+  public func perform(_ operations: [DiskOperation]) throws(DiskError) {
+    try directory.withLock { directory throws(DiskError) in
+      for operation in operations { try directory.perform(operation) }
     }
   }
 

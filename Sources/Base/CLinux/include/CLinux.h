@@ -112,6 +112,7 @@ enum {
   CLINUX_DIRECTORY = 64,
   CLINUX_NONBLOCKING = 128,
   CLINUX_NO_FOLLOW = 256,
+  CLINUX_DIRECT = 512,
 };
 
 int clinux_open(int directory, const char *path, int flags, uint32_t mode);

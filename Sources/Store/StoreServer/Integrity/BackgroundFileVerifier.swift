@@ -88,9 +88,20 @@ final class BackgroundFileVerifier {
     -> Bool
   {
     runIgnoringUnrelatedErrors {
-      let descriptor = try Files.open("\(directory)/\(file.path.text)", [.read])
+      let path = "\(directory)/\(file.path.text)"
+      guard readsContent else { return try Files.status(path).size >= file.sizeMin }
+      if file.isLogSegment {
+        // The log is written with direct I/O, so reading it must not fill the page cache.
+        do {
+          let descriptor = try Files.open(path, [.read, .direct])
+          let size = try descriptor.status().size
+          return try file.isIntact(size: size) { try descriptor.readDirect($1, at: $0) }
+        } catch {
+          guard error as? Errno == .invalid else { throw error }
+        }
+      }
+      let descriptor = try Files.open(path, [.read])
       let size = try descriptor.status().size
-      guard readsContent else { return size >= file.sizeMin }
       return try file.isIntact(size: size) { try descriptor.read($1, at: $0) }
     }
   }

@@ -140,7 +140,7 @@ public enum StoreProcess {
     _ directory: String, _ loop: EventLoop, _ logger: Logger, _ router: EventRouter
   ) throws(StartError) -> (DiskThread, AppliedMarkFile) {
     try wrappingErrno("data directory \(directory)") { () throws(Errno) in
-      let disk = try DiskThread(root: directory, loop: loop) {
+      let disk = try DiskThread(root: directory, logDirectory: "wal", loop: loop) {
         router.server?.handleDiskCompletion($0, $1)
       }
       return (disk, try AppliedMarkFile(dataDirectory: directory, logger: logger))

@@ -15,6 +15,9 @@ public struct VerifiableFile: Sendable {
   public let path: FilePath
   let content: Content
 
+  /// Whether this is a segment of the write-ahead log.
+  public var isLogSegment: Bool { if case .log = content { true } else { false } }
+
   /// The smallest valid size in bytes.
   public var sizeMin: UInt64 {
     switch content {
