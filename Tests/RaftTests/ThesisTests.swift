@@ -37,6 +37,28 @@ import Testing
     #expect(cluster[1].node.role != .leader)
   }
 
+  @Test(arguments: UInt64(1)...5)
+  func `6.2 idle followers get every heartbeat and respond once per quorum check`(seed: UInt64) {
+    var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
+    cluster.elect(1)
+    var senders: [NodeID] = []
+    for _ in 0..<49 {
+      for id in UInt64(1)...3 { cluster.tick(id) }
+      cluster.runUntilIdle { message in
+        senders.append(message.from)
+        return false
+      }
+    }
+    let counts = cluster.ids.map { id in senders.count { $0 == id } }
+    #expect(counts == [2 * 49, 5, 5])
+    #expect(cluster.ids.allSatisfy { cluster[$0.value].node.leader == 1 })
+    for _ in 0..<11 {
+      cluster.tick(1)
+      cluster.runUntilIdle { _ in true }
+    }
+    #expect(cluster[1].node.role == .follower)
+  }
+
   @Test func `losing the connection to the leader immediately starts only a pre-vote`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
@@ -97,10 +119,8 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(1)))
-    cluster.runUntilIdle()
-    cluster.tick(1)
     let old = cluster.network
-    cluster.network = []
+    cluster.runUntilIdle()
     cluster.step(1, .read(ReadContext(2)))
     cluster.network = old
     cluster.runUntilIdle()
@@ -135,12 +155,33 @@ import Testing
     #expect(cluster[3].readResults[ReadContext(5)] == .some(2))
   }
 
+  @Test func `6.4 a follower's request replaces the heartbeat round only if two are a quorum`() {
+    let cases: [(voters: [UInt64], learners: [UInt64], isImmediate: Bool)] = [
+      ([1, 2, 3], [], true), ([1, 2, 3, 4], [], false), ([1, 2, 4], [3], false),
+    ]
+    for (voters, learners, isImmediate) in cases {
+      var cluster = TestCluster(voters: voters, learners: learners)
+      cluster.elect(1)
+      cluster.step(3, .read(ReadContext(5)))
+      cluster.deliver(at: 0)
+      #expect((cluster.network.map(\.to) == [3]) == isImmediate)
+      cluster.runUntilIdle()
+      #expect(cluster[3].readResults[ReadContext(5)] == .some(1))
+    }
+  }
+
+  @Test func `6.4 a replaced leader serves no read for a follower that is in a later term`() {
+    var cluster = TestCluster(voters: [1, 2, 3])
+    cluster.elect(1)
+    let responses = cluster.receive(1, from: 3, term: 2, .readIndex(ReadContext(5)))
+    #expect(responses.map(\.body) == [.readIndexResponse(ReadContext(5), nil)])
+  }
+
   @Test func `6.4 a read index response from before a restart does not complete a new read`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(3, .read(ReadContext(1)))
     cluster.deliver(at: 0)
-    for _ in 0..<4 { cluster.deliver(at: 0) }
     let late = cluster.network.filter { message in
       if case .readIndexResponse = message.body { return true }
       return false
