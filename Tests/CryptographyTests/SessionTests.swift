@@ -110,6 +110,36 @@ import Testing
     #expect(try plaintext(client) == "more")
   }
 
+  @Test(arguments: 0..<4 as Range<UInt64>)
+  func `plaintext is unchanged however writes and reads are split`(seed: UInt64) throws {
+    let (client, server) = try pair()
+    try completeHandshake(client, server)
+    var random = PRNG(seed: seed)
+    var (sent, ciphertext, received) = (ByteBuffer(), ByteBuffer(), ByteBuffer())
+    for _ in 0..<30 {
+      let count = random.randomBelow(1 << random.randomBelow(17))
+      let part = Bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+      sent.write(part)
+      // Output that is still pending must precede that of the next write.
+      if random.randomBelow(3) == 0 {
+        try client.write(part)
+      } else {
+        try client.write(part, into: &ciphertext)
+      }
+    }
+    client.takeOutput(into: &ciphertext)
+    var rest = ciphertext.take()
+    while !rest.isEmpty {
+      let count = 1 + random.randomBelow(1 << random.randomBelow(17))
+      server.receive(rest.prefix(count))
+      rest = rest.dropFirst(count)
+      _ = try server.read(into: &received, upTo: 1 + random.randomBelow(20_000))
+    }
+    received.write(try plaintext(server))
+    #expect(received.bytes == sent.bytes)
+    #expect(server.bufferBytes == 0)
+  }
+
   @Test func `a session distinguishes close_notify from a truncated connection`() throws {
     let (client, server) = try pair()
     try completeHandshake(client, server)

@@ -95,37 +95,9 @@ static inline int copenssl_expect_address(SSL *session, const char *address) {
   return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), address);
 }
 
-static inline size_t copenssl_pending(BIO *memory) { return BIO_ctrl_pending(memory); }
-
 // The bytes of a memory BIO, which stay its own.
 static inline long copenssl_memory(BIO *memory, const char **bytes) {
   return BIO_get_mem_data(memory, (char **)bytes);
-}
-
-// Bytes that a memory BIO holds for itself, in use or not.
-static inline size_t copenssl_capacity(BIO *memory) {
-  BUF_MEM *buffer = NULL;
-  BIO_get_mem_ptr(memory, &buffer);
-  return buffer == NULL ? 0 : buffer->max;
-}
-
-// Empties a memory BIO. BIO_reset would overwrite with zeros, each time, all that the BIO ever held
-// at once, and would keep it. So its buffer is put in anew, or another one in place of a buffer of
-// more than `kept` bytes.
-static inline void copenssl_empty(BIO *memory, size_t kept) {
-  BUF_MEM *buffer = NULL;
-  BIO_get_mem_ptr(memory, &buffer);
-  if (buffer == NULL) return;
-  if (buffer->max > kept) {
-    BUF_MEM *small = BUF_MEM_new();
-    // Frees the large one.
-    if (small != NULL) BIO_set_mem_buf(memory, small, BIO_CLOSE);
-    return;
-  }
-  buffer->length = 0;
-  // Else it would be freed before it is put in.
-  (void)BIO_set_close(memory, BIO_NOCLOSE);
-  BIO_set_mem_buf(memory, buffer, BIO_CLOSE);
 }
 
 // Files

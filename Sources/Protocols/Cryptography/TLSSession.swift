@@ -7,19 +7,14 @@ internal import COpenSSL
 ///
 /// Used by one thread at a time. The handshake may run on a different thread than other calls.
 @safe public final class TLSSession: @unchecked Sendable {
-  // Safety: sessions share only the context, which is read-only. The SSL owns both BIOs and is
-  // freed in deinit.
+  // Safety: sessions share only the context, which is read-only. The SSL owns the BIO and is freed
+  // in deinit, before `buffers` is released.
   private let ssl: OpaquePointer
-  /// Ciphertext from the peer, owned by `ssl`.
-  private let incoming: OpaquePointer
-  /// Ciphertext for the peer, owned by `ssl`.
-  private let outgoing: OpaquePointer
+  private let buffers: CiphertextBuffers
   private let context: OpenSSLContextHandle
   private let verifiesPeer: Bool
   private let isServer: Bool
   private let policy: TLSPolicy
-  /// Whether received ciphertext may have grown the input buffer.
-  private var hasLargeInputBuffer = false
 
   public enum State: Hashable, Sendable {
     case handshaking, open
@@ -29,26 +24,20 @@ internal import COpenSSL
 
   public private(set) var state = State.handshaking
 
-  private enum BufferLimits {
-    /// The maximum plaintext size of a record (RFC 8446 section 5.1).
-    static let recordBytes = 16 << 10
-    /// The amount of plaintext to encrypt before draining the ciphertext.
-    static let sliceBytes = 64 << 10
-    /// The buffer capacity that an idle session retains in each direction. There are many
-    /// connections, and most are idle.
-    static let retainedBytes = 8 << 10
-  }
+  /// The maximum plaintext size of a record (RFC 8446 section 5.1).
+  private static let recordBytes = 16 << 10
+  /// An upper bound for the bytes that encryption adds to a record.
+  private static let recordOverheadBytes = 128
 
   init(_ context: OpenSSLContextHandle, _ settings: TLSSettings, serverName: String?)
     throws(CryptoError)
   {
     guard let ssl = unsafe SSL_new(context.pointer) else { throw .popFromOpenSSLErrorQueue() }
-    guard let incoming = unsafe BIO_new(BIO_s_mem()), let outgoing = unsafe BIO_new(BIO_s_mem())
-    else { preconditionFailure("out of memory for a TLS session") }
-    unsafe SSL_set_bio(ssl, incoming, outgoing)
+    let buffers = CiphertextBuffers()
+    let bio = unsafe buffers.makeBIO()
+    unsafe SSL_set_bio(ssl, bio, bio)
     unsafe self.ssl = ssl
-    unsafe self.incoming = incoming
-    unsafe self.outgoing = outgoing
+    self.buffers = buffers
     self.context = context
     verifiesPeer = settings.verification != .none
     policy = settings.policy
@@ -93,36 +82,21 @@ internal import COpenSSL
 
   // MARK: - Ciphertext
 
+  /// Accepts ciphertext from the peer. Its storage is retained until all of it has been processed.
   public func receive(_ ciphertext: Bytes) {
-    guard !ciphertext.isEmpty else { return }
-    // Safety: OpenSSL copies the borrowed bytes during the call.
-    let written = unsafe ciphertext.withUnsafeBytes {
-      unsafe BIO_write(incoming, $0.baseAddress, Int32($0.count))
-    }
-    precondition(written == ciphertext.count, "out of memory for TLS data")
-    if ciphertext.count > BufferLimits.retainedBytes / 2 { hasLargeInputBuffer = true }
+    guard state != .closed, !ciphertext.isEmpty else { return }
+    buffers.input =
+      buffers.input.isEmpty ? ciphertext : Bytes(joining: [buffers.input, ciphertext])
   }
 
-  public var hasOutput: Bool { unsafe copenssl_pending(outgoing) > 0 }
+  public var hasOutput: Bool { !buffers.output.isEmpty }
 
-  /// The total capacity of this session's OpenSSL buffers.
-  package var bufferBytes: Int {
-    unsafe copenssl_capacity(incoming) + copenssl_capacity(outgoing)
-  }
+  /// The memory that this session holds for ciphertext.
+  package var bufferBytes: Int { buffers.input.count + buffers.output.capacity }
 
   /// Moves the pending ciphertext to the end of `buffer`.
   public func takeOutput(into buffer: inout ByteBuffer) {
-    takeOutput(into: &buffer, retaining: BufferLimits.retainedBytes)
-  }
-
-  private func takeOutput(into buffer: inout ByteBuffer, retaining retainedBytes: Int) {
-    var start: UnsafePointer<CChar>?
-    let count = unsafe copenssl_memory(outgoing, &start)
-    guard count > 0 else { return }
-    // Safety: OpenSSL returns the number of valid bytes, and they are copied before the BIO is
-    // emptied.
-    unsafe buffer.write(unsafe: UnsafeRawBufferPointer(start: start, count: count))
-    unsafe copenssl_empty(outgoing, retainedBytes)
+    if hasOutput { buffer.write(buffers.output.take()) }
   }
 
   // MARK: - Handshake
@@ -191,7 +165,7 @@ internal import COpenSSL
   /// needed. Sets `state` to closed on the peer's close_notify.
   public func read(into buffer: inout ByteBuffer, upTo count: Int) throws(TLSError) -> Bool {
     guard state == .open else { return false }
-    defer { shrinkInputBuffer() }
+    buffer.reserve(min(buffers.plaintextBytesMax - Self.recordBytes, count) + Self.recordBytes)
     var moved = 0
     while moved < count {
       let readCount = readRecord(into: &buffer)
@@ -199,13 +173,13 @@ internal import COpenSSL
         moved += Int(readCount)
         // Skips a read that is known to return nothing, because it would cost as much as reading a
         // record.
-        if unsafe SSL_pending(ssl) == 0 && copenssl_pending(incoming) == 0 { return false }
+        if buffers.input.isEmpty, unsafe SSL_pending(ssl) == 0 { return false }
         continue
       }
       switch unsafe SSL_get_error(ssl, readCount) {
       case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: return false
       case SSL_ERROR_ZERO_RETURN:
-        state = .closed
+        (state, buffers.input) = (.closed, Bytes())
         return false
       default: throw handshakeError()
       }
@@ -213,26 +187,17 @@ internal import COpenSSL
     return true
   }
 
-  /// Shrinks the input buffer after a burst.
-  private func shrinkInputBuffer() {
-    guard hasLargeInputBuffer, unsafe copenssl_pending(incoming) == 0 else { return }
-    hasLargeInputBuffer = false
-    unsafe copenssl_empty(incoming, BufferLimits.retainedBytes)
-  }
-
   /// Returns the result of SSL_read. A positive value is the number of bytes appended.
   private func readRecord(into buffer: inout ByteBuffer) -> Int32 {
     clearErrorQueue()
-    // Safety: OpenSSL writes at most the buffer's length and returns the count. Only those bytes
-    // are read.
-    return unsafe withUnsafeTemporaryAllocation(byteCount: BufferLimits.recordBytes, alignment: 16)
-    { scratch in
-      let readCount = unsafe SSL_read(ssl, scratch.baseAddress, Int32(scratch.count))
-      if readCount > 0 {
-        unsafe buffer.write(unsafe: UnsafeRawBufferPointer(rebasing: scratch[..<Int(readCount)]))
-      }
-      return readCount
+    var readCount: Int32 = 0
+    // Safety: OpenSSL writes at most the given length, and returns how many bytes it wrote.
+    unsafe buffer.write(atMost: max(1, min(buffers.plaintextBytesMax, Self.recordBytes))) {
+      readCount = unsafe SSL_read(ssl, $0.baseAddress, Int32($0.count))
+      return max(0, Int(readCount))
     }
+    if readCount > 0 { buffers.incompleteRecordBytes = 0 }
+    return readCount
   }
 
   /// Encrypts all of `plaintext`, using records of the maximum size.
@@ -256,18 +221,16 @@ internal import COpenSSL
     try outcome.get()
   }
 
-  /// Encrypts all of `plaintext` and appends the ciphertext to `buffer`. Works in slices so that
-  /// OpenSSL's buffer stays small.
+  /// Encrypts all of `plaintext`, and appends the pending and the new ciphertext to `buffer`.
   public func write(_ plaintext: Bytes, into buffer: inout ByteBuffer) throws(TLSError) {
-    var rest = plaintext
-    if rest.count > BufferLimits.recordBytes { buffer.reserve(rest.count + rest.count >> 7) }
-    while rest.count > BufferLimits.sliceBytes {
-      try write(rest.prefix(BufferLimits.sliceBytes))
-      takeOutput(into: &buffer, retaining: .max)
-      rest = rest.dropFirst(BufferLimits.sliceBytes)
-    }
-    try write(rest)
     takeOutput(into: &buffer)
+    guard !plaintext.isEmpty else { return }
+    let records = plaintext.count / Self.recordBytes + 1
+    buffer.reserve(plaintext.count + records * Self.recordOverheadBytes)
+    // Let OpenSSL write to the caller's buffer, to avoid a copy.
+    swap(&buffer, &buffers.output)
+    defer { swap(&buffer, &buffers.output) }
+    try write(plaintext)
   }
 
   /// Sends close_notify, which ends the output of this side.
