@@ -44,8 +44,9 @@ struct ClosureBox {
   public private(set) var now: Instant
   public private(set) var iterationCount: UInt64 = 0
 
-  /// A shared buffer that connections read into before copying out the received bytes.
-  let readBuffer: UnsafeMutableRawBufferPointer
+  public var buffers = BufferPool()
+  /// The maximum size of one read from a socket.
+  static let readBytes = 64 << 10
 
   enum WorkItem {
     case closure(() -> Void)
@@ -64,7 +65,6 @@ struct ClosureBox {
   }
 
   private enum IterationLimits {
-    static let readBytes = 64 << 10
     /// How many times one iteration drains the queue of submitted work before it polls again.
     static let roundsPerIteration = 16
   }
@@ -74,14 +74,9 @@ struct ClosureBox {
     waker = try EventDescriptor(blocking: false)
     epoll = try Epoll()
     now = Machine.now()
-    unsafe readBuffer = .allocate(byteCount: IterationLimits.readBytes, alignment: 64)
     // In edge-triggered mode, every write to the eventfd is reported, so no system call is needed
     // to reset its 64-bit counter.
     try epoll.add(waker.rawValue, [.readable, .edgeTriggered], data: UInt64.max)
-  }
-
-  deinit {
-    unsafe readBuffer.deallocate()
   }
 
   // MARK: - Threads

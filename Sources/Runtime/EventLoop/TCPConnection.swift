@@ -60,6 +60,9 @@ public final class TCPConnection: EventSource {
   /// Whether input buffered in the kernel is delivered before `closed` when the peer closes or
   /// resets the connection, even while reading is paused.
   public var drainsInputOnClose = false
+  /// Whether received bytes are delivered in the loop's pooled buffer instead of a copy. Set it if
+  /// the delegate does not retain them, because even a short slice retains the entire buffer.
+  public var deliversPooledInput = false
 
   /// The thresholds for unsent output, in bytes.
   public struct Watermarks: Hashable, Sendable {
@@ -312,23 +315,32 @@ public final class TCPConnection: EventSource {
     for _ in 0..<ConnectionLimits.readsPerIteration {
       guard interest.contains(.readable), !isClosed else { return }
       let count: Int?
-      do {
-        // Safety: the loop's buffer is used by one connection at a time, on the loop's thread.
-        count = try unsafe socket.receive(into: loop.readBuffer)
-      } catch {
+      do { count = try readOnce(isDelivered: isOpen) } catch {
         return finishClosing(.failed(error))
       }
       guard let count else { return }
       if count == 0 { return handleEndOfInput() }
-      if case .open = state {
-        let bytes = unsafe Bytes(Array(loop.readBuffer[..<count]))
-        delegate?.received(bytes, on: self)
-      } else {
-        // Incoming data is treated as evidence that the peer is still reading.
-        closeMonitor?.recordActivity(at: loop.now)
-      }
-      if unsafe count < loop.readBuffer.count { return }
+      // While closing, incoming data is treated as evidence that the peer is still reading.
+      closeMonitor?.recordActivity(at: loop.now)
+      if count < EventLoop.readBytes { return }
     }
+  }
+
+  /// Reads from the socket, and delivers or discards the bytes. Returns their count, which is 0 at
+  /// the end of the input, or nil if the read would block.
+  private func readOnce(isDelivered: Bool) throws(Errno) -> Int? {
+    var buffer = loop.buffers.take()
+    defer { loop.buffers.recycle(&buffer) }
+    var count: Int?
+    // Safety: the kernel initializes as many bytes as it reports.
+    try unsafe buffer.write(atMost: EventLoop.readBytes) { memory throws(Errno) in
+      count = try unsafe socket.receive(into: memory)
+      return count ?? 0
+    }
+    if isDelivered, !buffer.isEmpty {
+      delegate?.received(deliversPooledInput ? buffer.bytes : buffer.copiedBytes, on: self)
+    }
+    return count
   }
 
   private func handleEndOfInput() {
@@ -418,9 +430,6 @@ public final class TCPConnection: EventSource {
 
   private func drainInput() {
     // Ignore the error that follows the last byte, because the close reason is already known.
-    // Safety: as in `readAvailableInput`.
-    while let count = try? unsafe socket.receive(into: loop.readBuffer), count > 0 {
-      delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)
-    }
+    while let count = try? readOnce(isDelivered: true), count > 0 {}
   }
 }

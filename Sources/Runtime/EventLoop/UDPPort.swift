@@ -35,12 +35,21 @@ public final class UDPPort: EventSource {
   }
 
   public func handleReadiness(_ readiness: Epoll.Readiness) {
+    var buffer = loop.buffers.take()
+    defer { loop.buffers.recycle(&buffer) }
     for _ in 0..<Self.datagramsPerIteration {
       guard let receive else { return }
-      do {
-        // Safety: the loop's buffer is used by one source at a time, on the loop's thread.
-        guard let (count, peer) = try unsafe socket.receive(into: loop.readBuffer) else { return }
-        receive(.success((unsafe Bytes(Array(loop.readBuffer[..<count])), peer)))
+      do throws(Errno) {
+        var sender: SocketAddress?
+        buffer.removeAll()
+        // Safety: the kernel initializes as many bytes as it reports.
+        try unsafe buffer.write(atMost: EventLoop.readBytes) { memory throws(Errno) in
+          guard let (count, peer) = try unsafe socket.receive(into: memory) else { return 0 }
+          sender = peer
+          return count
+        }
+        guard let sender else { return }
+        receive(.success((buffer.copiedBytes, sender)))
       } catch {
         return receive(.failure(error))
       }

@@ -208,9 +208,7 @@ public class Channel {
       return
     }
     if state == .open, bytes.count >= Limits.sharedBytesMin {
-      // Encrypt without copying, after the earlier output.
-      encryptPendingOutput()
-      return encrypt(bytes)
+      return encryptPendingOutput(followedBy: bytes)
     }
     plaintext.write(bytes)
     scheduleEncryption()
@@ -223,8 +221,7 @@ public class Channel {
       connection?.send(bytes)
       return
     }
-    encryptPendingOutput()
-    encrypt(bytes)
+    encryptPendingOutput(followedBy: bytes)
   }
 
   /// Like `write(_: Bytes)`, but empties `buffer`.
@@ -256,15 +253,24 @@ public class Channel {
     }
   }
 
-  private func encryptPendingOutput() {
-    if !plaintext.isEmpty, state == .open { encrypt(plaintext.take()) }
-  }
-
-  private func encrypt(_ bytes: Bytes) {
-    guard let session, state == .open else { return }
-    var ciphertext = ByteBuffer()
-    do { try session.write(bytes, into: &ciphertext) } catch { return fail(error) }
-    connection?.send(ciphertext.take())
+  /// Encrypts the pending plaintext, `body` and `suffix` without joining them first, and sends
+  /// them in one system call.
+  func encryptPendingOutput(followedBy body: Bytes = Bytes(), suffix: Bytes = Bytes()) {
+    guard let session, let connection, state == .open,
+      plaintext.count + body.count + suffix.count > 0
+    else { return }
+    // Ciphertext that has to wait for earlier output would retain the pooled buffer.
+    let isPooled = connection.unsentCount == 0
+    var ciphertext = isPooled ? loop.buffers.take() : ByteBuffer()
+    defer { if isPooled { loop.buffers.recycle(&ciphertext) } }
+    do throws(TLSError) {
+      try session.write(plaintext.take(), into: &ciphertext)
+      try session.write(body, into: &ciphertext)
+      try session.write(suffix, into: &ciphertext)
+    } catch {
+      return fail(error)
+    }
+    connection.send(ciphertext.bytes)
   }
 
   private func sendCiphertext() {
@@ -339,7 +345,7 @@ public class Channel {
 
   private func continueHandshake() {
     guard let session, state == .handshaking, !isHandshakeRunning else { return }
-    for bytes in pendingCiphertext { session.receive(bytes) }
+    session.receive(Bytes(joining: pendingCiphertext))
     pendingCiphertext.removeAll()
     guard let workers = settings.workers else {
       return finishHandshakeStep(Channel.advanceHandshake(session))
@@ -366,7 +372,7 @@ public class Channel {
     case .success(true):
       if let rejection = peerNameError ?? checkDenyList(after: nil) { return fail(rejection) }
       transitionToOpen()
-      for bytes in pendingCiphertext { session?.receive(bytes) }
+      session?.receive(Bytes(joining: pendingCiphertext))
       pendingCiphertext.removeAll()
       decryptAndDeliver()
       if hasPeerClosed { transportPeerClosed() }
@@ -403,6 +409,8 @@ public class Channel {
   private func transitionToOpen() {
     cancelTimer()
     state = .open
+    // An open session has decrypted each read before the next one.
+    connection?.deliversPooledInput = isSecure
     didOpen()
     encryptPendingOutput()
   }
