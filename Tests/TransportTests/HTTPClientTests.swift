@@ -40,6 +40,23 @@ import Transport
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
   }
 
+  @Test func `bodies arrive unchanged over TLS, whether or not they are copied`() throws {
+    let certificates = try TestCertificates()
+    let context = try TLSContext(.server(certificates.server()))
+    let server = try EchoServer(loop: loop, settings: ChannelSettings(tls: context))
+    let trusting = try TLSContext(
+      .client(trustedFile: certificates.authorityFile, protocols: ["http/1.1"]))
+    var random = PRNG(seed: 3)
+    for count in [1, Limits.sharedBytesMin - 1, Limits.sharedBytesMin, 200_000] {
+      let body = Bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+      let echoed = try send(server.secureURL + "/echo", method: "POST", body: body, tls: trusting)
+      #expect(try echoed.get().body == body)
+    }
+    let chunked = try send(server.secureURL + "/flow", tls: trusting, bodyBytesMax: 32 << 20)
+    let isIntact = try chunked.get().body == Bytes([UInt8](repeating: 0x66, count: 20_000_000))
+    #expect(isIntact)
+  }
+
   @Test func `a TLS server with the wrong name or CA is rejected`() throws {
     let certificates = try TestCertificates()
     let context = try TLSContext(.server(certificates.server()))

@@ -6,7 +6,8 @@ public enum HTTP1Writer {
   private static let okLine = Bytes("HTTP/1.1 200 OK\r\n")
   private static let lengthStart = Bytes("content-length: ")
   private static let nameEnd = Bytes(": ")
-  private static let lineEnd = Bytes("\r\n")
+  /// The end of a line, and of a chunk.
+  public static let lineEnd = Bytes("\r\n")
 
   /// Writes a request line, `fields` unchanged, and an empty line.
   public static func writeRequest(
@@ -39,26 +40,39 @@ public enum HTTP1Writer {
     _ status: StatusCode, _ fields: HeaderFields, body: Bytes, keepAlive: Bool,
     isHead: Bool = false, into buffer: inout ByteBuffer
   ) {
+    writeResponseHead(status, fields, bodyBytes: body.count, keepAlive: keepAlive, into: &buffer)
+    if !isHead && !status.forbidsBody { buffer.write(body) }
+  }
+
+  /// Writes the part of a complete response that precedes its body.
+  public static func writeResponseHead(
+    _ status: StatusCode, _ fields: HeaderFields, bodyBytes: Int, keepAlive: Bool,
+    into buffer: inout ByteBuffer
+  ) {
     writeStatusLine(status, into: &buffer)
     write(fields, into: &buffer)
     if !status.forbidsBody {
       buffer.write(lengthStart)
-      buffer.write(String(body.count))
+      buffer.write(String(bodyBytes))
       buffer.write(lineEnd)
     }
     if !keepAlive { buffer.write("connection: close\r\n") }
     buffer.write(lineEnd)
-    if !isHead && !status.forbidsBody { buffer.write(body) }
   }
 
   /// Writes one chunk (RFC 9112 §7.1). Skips empty input, because an empty chunk would end the
   /// body.
   public static func writeChunk(_ bytes: Bytes, into buffer: inout ByteBuffer) {
     guard !bytes.isEmpty else { return }
-    buffer.write(String(bytes.count, radix: 16))
-    buffer.write("\r\n")
+    writeChunkSize(bytes.count, into: &buffer)
     buffer.write(bytes)
-    buffer.write("\r\n")
+    buffer.write(lineEnd)
+  }
+
+  /// Writes the first line of a chunk. The chunk's bytes and `lineEnd` must follow.
+  public static func writeChunkSize(_ count: Int, into buffer: inout ByteBuffer) {
+    buffer.write(String(count, radix: 16))
+    buffer.write(lineEnd)
   }
 
   public static func writeLastChunk(into buffer: inout ByteBuffer) {

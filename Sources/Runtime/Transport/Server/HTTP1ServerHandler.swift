@@ -232,11 +232,11 @@ final class HTTP1ServerHandler {
 
   func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
     guard let response = activeResponse(to: stream) else { return }
-    var buffer = ByteBuffer(capacity: 256 + body.count)
+    var head = ByteBuffer(capacity: 256 + min(body.count, Limits.sharedBytesMin))
     let keepAlive = response.keepAlive && !isDraining
-    HTTP1Writer.writeResponse(
-      status, fields, body: body, keepAlive: keepAlive, isHead: response.isHead, into: &buffer)
-    connection.write(&buffer)
+    HTTP1Writer.writeResponseHead(
+      status, fields, bodyBytes: body.count, keepAlive: keepAlive, into: &head)
+    connection.write(&head, body: response.isHead || status.forbidsBody ? Bytes() : body)
     finishResponse(keepAlive: keepAlive)
   }
 
@@ -264,7 +264,11 @@ final class HTTP1ServerHandler {
     switch response.body {
     case .none: preconditionFailure("a body follows a head")
     case .chunks:
-      if !response.isHead { HTTP1Writer.writeChunk(bytes, into: &buffer) }
+      // An empty chunk would end the body.
+      if !response.isHead && !bytes.isEmpty {
+        HTTP1Writer.writeChunkSize(bytes.count, into: &buffer)
+        connection.write(&buffer, body: bytes, suffix: HTTP1Writer.lineEnd)
+      }
       if isLast && !response.isHead { HTTP1Writer.writeLastChunk(into: &buffer) }
     case .untilClose: if !response.isHead { buffer.write(bytes) }
     }

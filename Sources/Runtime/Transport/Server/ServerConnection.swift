@@ -207,6 +207,20 @@ final class ServerConnection: Channel {
     super.write(&buffer)
   }
 
+  /// Writes `head`, `body` and `suffix`, and empties `head`. With TLS, a large body is encrypted
+  /// without being copied first.
+  func write(_ head: inout ByteBuffer, body: Bytes, suffix: Bytes = Bytes()) {
+    guard isSecure, isOpen, body.count >= Limits.sharedBytesMin else {
+      head.reserve(body.count + suffix.count)
+      head.write(body)
+      head.write(suffix)
+      return write(&head)
+    }
+    write(&head)
+    recordSent(body.count + suffix.count)
+    encryptPendingOutput(followedBy: body, suffix: suffix)
+  }
+
   private func recordSent(_ count: Int) {
     server.metrics.bytesSent += UInt64(count)
     sentSinceReceived += count
