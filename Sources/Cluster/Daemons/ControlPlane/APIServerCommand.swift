@@ -233,6 +233,8 @@ public struct APIServerFlags {
 private func runAPIServer(
   _ configuration: APIServerConfiguration, _ values: FlagValues, _ logger: Logger
 ) -> Int32 {
+  // Each chunk of a list is a new buffer. Retain freed memory, so that it needs no new pages.
+  Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 2 << 20)
   do {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()
