@@ -38,6 +38,7 @@ extension HTTP2Connection {
     guard length > 0 else { return }
     let isLast = length == streams[slot].queuedBytes
     let endsHere = isLast && streams[slot].isEnded && streams[slot].trailers == nil
+    reserveOutput(forData: min(window, streams[slot].queuedBytes))
     writeDataHeader(slot, length, endStream: endsHere)
     moveQueuedBytesToOutput(slot, length)
     if streams[slot].isCongested && streams[slot].queuedBytes <= limits.writableBytes {
@@ -53,6 +54,14 @@ extension HTTP2Connection {
       writeHeaders(stream, trailers, endStream: true)
       closeLocalSide(slot)
     }
+  }
+
+  /// Reserves space for the DATA frames of `sendableBytes` that fit in this output. Otherwise the
+  /// earlier frames would be copied each time the output grows.
+  private mutating func reserveOutput(forData sendableBytes: Int) {
+    let bytes = min(sendableBytes, limits.outputBytesMax + FrameLimits.dataBytesMax - output.count)
+    let (frames, trailerBytes) = (bytes / FrameLimits.dataBytesMax + 1, 64)
+    output.reserve(bytes + frames * FrameHeader.bytes + trailerBytes)
   }
 
   /// Moves `length` queued bytes to the output. This is the only time they are copied.

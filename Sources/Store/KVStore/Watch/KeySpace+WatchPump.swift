@@ -77,6 +77,9 @@ extension KeySpace {
       location = (location.segment + 1, 0)
     }
     hub.position = hub.nextOrdinal == log.nextOrdinal ? revision : through
+    batch.reserveEncodedEvents()
+    // Each event also has a few bytes of framing, and each response a header.
+    output.buffer.reserve(bytes + 8 * batch.links.count + 64 * batch.touched.count)
     sendEvents(&batch, now, writer, &output)
     for slot in revoked where hub.watchers[slot].isOpen {
       endWatch(slot, .rejected(reason: KVError.permissionDenied.status.text))

@@ -34,6 +34,20 @@ struct WatchRecordBatch {
     hub.watchers[slot].lastEvent = link
   }
 
+  /// Reserves space to encode each record that has a watcher once, so that earlier events are not
+  /// copied as `encoded` grows.
+  mutating func reserveEncodedEvents() {
+    var (bytes, last) = (0, -1)
+    for link in links where link.record != last {
+      last = link.record
+      bytes += records[last].bodyLength + Self.eventFramingBytes
+    }
+    encoded.reserve(bytes)
+  }
+
+  /// An upper bound for an event's type, and the tag and length of its KeyValue.
+  private static let eventFramingBytes = 8
+
   /// Returns the range of a record's encoded event, encoding it on first use.
   mutating func encodedEventRange(
     _ position: Int, for watcher: borrowing Watcher, compacted: Int64, log: borrowing RevisionLog

@@ -40,6 +40,8 @@ public enum PeerFramingError: Error, Equatable, Sendable {
 /// Splits a byte stream into frames.
 public struct PeerFrameReader: Sendable {
   private var partial = ByteBuffer()
+  /// The maximum capacity that is reserved based only on a frame's header.
+  private static let reservedBytesMax = 2 << 20
 
   public init() {}
 
@@ -61,7 +63,11 @@ public struct PeerFrameReader: Sendable {
     }
     while input.count >= PeerFraming.headerBytes {
       let frameLength = PeerFraming.headerBytes + (try Self.payloadLength(header: input))
-      guard input.count >= frameLength else { break }
+      guard input.count >= frameLength else {
+        // Otherwise a large frame would be copied each time the buffer grows.
+        partial.reserve(min(frameLength, Self.reservedBytesMax))
+        break
+      }
       payloads.append(try Self.verifiedPayload(of: input[0..<frameLength]))
       input = input.dropFirst(frameLength)
     }
