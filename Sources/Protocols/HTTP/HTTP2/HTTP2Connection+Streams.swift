@@ -68,7 +68,7 @@ extension HTTP2Connection {
       return try resetStreamWithError(stream, .refusedStream)
     }
     guard !section.isTooLarge else { return rejectOversizedHeaders(stream, endStream: endStream) }
-    let validation = validate(request: section)
+    let validation = validate(section)
     let isLengthMismatch = endStream && (validation.contentLength ?? 0) != 0
     guard validation.isWellFormed, !isLengthMismatch else {
       return try resetStreamWithError(stream, .protocolError)
@@ -80,12 +80,15 @@ extension HTTP2Connection {
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
 
-  private mutating func validate(request section: HPACKDecoder.HeaderSection)
+  /// Validates the headers of a request on a server, or of a response on a client.
+  private mutating func validate(_ section: HPACKDecoder.HeaderSection)
     -> HeaderValidator.ValidationResult
   {
-    if let lastRequest, lastRequest.section == section { return lastRequest.verdict }
-    let result = HeaderValidator.validateRequest(section)
-    lastRequest = (section, result)
+    if let lastHeaders, lastHeaders.section == section { return lastHeaders.verdict }
+    let result =
+      role == .server
+      ? HeaderValidator.validateRequest(section) : HeaderValidator.validateResponse(section)
+    lastHeaders = (section, result)
     return result
   }
 
@@ -107,7 +110,7 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.HeaderSection, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    let validation = HeaderValidator.validateResponse(section)
+    let validation = validate(section)
     guard validation.isWellFormed, !(validation.isInformational && endStream) else {
       return try resetStreamWithError(stream, .protocolError)
     }

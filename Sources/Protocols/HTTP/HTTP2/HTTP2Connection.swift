@@ -18,9 +18,9 @@ public struct HTTP2Connection: Sendable {
 
   // Receive state.
   var decoder: HPACKDecoder
-  /// The last request headers and their validation result. Clients repeat the same headers on each
-  /// call.
-  var lastRequest: (section: HPACKDecoder.HeaderSection, verdict: HeaderValidator.ValidationResult)?
+  /// The last request or response headers, and their validation result. Peers repeat the same
+  /// headers on each call.
+  var lastHeaders: (section: HPACKDecoder.HeaderSection, verdict: HeaderValidator.ValidationResult)?
   /// An incomplete preface, frame header or frame.
   var partial = ByteBuffer()
   var prefaceRemaining: Int
