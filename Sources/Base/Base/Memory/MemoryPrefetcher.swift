@@ -28,6 +28,8 @@
     for offset in stride(from: 0, to: bytes, by: Self.lineBytes) {
       unsafe addresses.append(address + offset)
     }
+    // A range that does not start at a cache line usually ends in one more line.
+    if bytes > 1 { unsafe addresses.append(address + (bytes - 1)) }
   }
 
   public mutating func loadIntoCache() {

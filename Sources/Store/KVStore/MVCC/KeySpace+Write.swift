@@ -73,7 +73,7 @@ extension KeySpace {
     }
     let change = LogChange(
       main: write.main, sub: write.sub, key: request.key,
-      previous: (replaced ?? 0) & ~KeyTree.uncounted,
+      previous: (replaced ?? 0) & ~KeyTree.uncounted, previousLength: old?.length,
       put: LogChange.Put(
         value: value, createRevision: createRevision, version: version, lease: lease))
     log.append(change, wall: wall, user: write.user)

@@ -156,6 +156,8 @@ struct LogChange {
   let key: Bytes
   /// The ordinal of the key's previous record; 0 for none.
   let previous: UInt64
+  /// The length of the previous record, if it has been read.
+  var previousLength: Int?
   /// The new value, or nil for a deletion.
   let put: Put?
 

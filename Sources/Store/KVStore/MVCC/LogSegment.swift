@@ -84,12 +84,16 @@ struct LogSegment {
   /// The length in bytes, excluding compacted records.
   var bytes: Int { memory.count - holeBytes }
 
-  func record(_ slot: Int) -> LogRecord {
-    let offset = Int(offsets[slot])
-    guard let source else { return LogRecord(memory: memory, offset: offset) }
-    return LogRecord(
-      memory: memory, offset: offset, source: source, checksums: recordChecksums[slot]
-    ).verified
+  func record(_ slot: Int) -> LogRecord { unverifiedRecord(slot).verified }
+
+  /// Returns a record that must be `verified` before it is read.
+  ///
+  /// Verification has side effects, so calling `record` on an array element copies the segment.
+  @inline(__always)
+  func unverifiedRecord(_ slot: Int) -> LogRecord {
+    LogRecord(
+      memory: memory, offset: Int(offsets[slot]), source: source,
+      checksums: source == nil ? LogRecord.Checksums() : recordChecksums[slot])
   }
 
   func ordinal(_ slot: Int) -> UInt64 {
@@ -117,8 +121,12 @@ struct LogSegment {
     firstIndexByBinarySearch(count) { record($0).main < revision }
   }
 
-  mutating func markSuperseded(_ slot: Int, by revision: Int64) {
-    if superseded[slot] == 0 { supersededBytes += record(slot).length }
+  /// Pass the record's `length` if it is known, which saves verifying the record again.
+  mutating func markSuperseded(_ slot: Int, length: Int?, by revision: Int64) {
+    if superseded[slot] == 0 {
+      let bytes = length ?? record(slot).length
+      supersededBytes += bytes
+    }
     superseded[slot] = revision
   }
 

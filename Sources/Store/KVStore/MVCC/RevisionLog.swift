@@ -32,7 +32,7 @@ struct RevisionLog: ~Copyable {
 
   func record(_ ordinal: UInt64) -> LogRecord? {
     guard let (segment, slot) = recordLocation(of: ordinal) else { return nil }
-    return segments[segment].record(slot)
+    return segments[segment].unverifiedRecord(slot).verified
   }
 
   /// Returns a key's newest record at `revision`, or nil if the key did not exist. The search
@@ -62,8 +62,13 @@ struct RevisionLog: ~Copyable {
       }
       return segments[segment].offsets[slot]
     }
-    for (location, offset) in zip(locations, offsets) {
-      prefetch.addRange(segments[location.segment].memory, at: Int(offset), bytes: bytes)
+    for ((segment, slot), offset) in zip(locations, offsets) {
+      let memory = segments[segment].memory
+      prefetch.addRange(memory, at: Int(offset), bytes: bytes)
+      // The verification of a mapped record also reads its last bytes.
+      if slot + 1 < segments[segment].recordChecksums.count {
+        prefetch.addRange(memory, at: Int(segments[segment].offsets[slot + 1]) - 1, bytes: 1)
+      }
     }
     prefetch.loadIntoCache()
   }
@@ -125,12 +130,12 @@ struct RevisionLog: ~Copyable {
     precondition(memory.count == start + length, "a record has the length that was computed")
     segments[tail].registerAppendedRecord(at: start, superseded: 0)
     bytes += length
-    markSuperseded(change.previous, by: change.main)
+    markSuperseded(change.previous, length: change.previousLength, by: change.main)
   }
 
-  mutating func markSuperseded(_ ordinal: UInt64, by revision: Int64) {
+  mutating func markSuperseded(_ ordinal: UInt64, length: Int? = nil, by revision: Int64) {
     guard ordinal != 0, let (segment, slot) = recordLocation(of: ordinal) else { return }
-    segments[segment].markSuperseded(slot, by: revision)
+    segments[segment].markSuperseded(slot, length: length, by: revision)
   }
 
   /// Seals the tail and starts a new one with space for a record of `nextCapacity` bytes.
