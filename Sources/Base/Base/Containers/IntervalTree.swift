@@ -15,7 +15,7 @@ public struct IntervalTree<Payload: Equatable> {
     var greatestEnd: Bytes?
   }
 
-  private var nodes: [Node?] = []
+  private var nodes: [Node] = []
   private var free: [Int] = []
   private var root = -1
   private var random = PRNG(seed: 0x1A7E)
@@ -45,24 +45,18 @@ public struct IntervalTree<Payload: Equatable> {
     collectPayloads(containing: key, into: &payloads, below: root)
   }
 
-  private subscript(node index: Int) -> Node {
-    get {
-      guard let node = nodes[index] else { preconditionFailure("a link to a free node") }
-      return node
-    }
-    set { nodes[index] = newValue }
-  }
-
   private func collectPayloads(
-    containing key: Bytes, into payloads: inout [Payload], below index: Int
+    containing key: Bytes, into payloads: inout [Payload], below root: Int
   ) {
-    guard index >= 0 else { return }
-    let node = self[node: index]
-    if let greatest = node.greatestEnd, !(key < greatest) { return }
-    collectPayloads(containing: key, into: &payloads, below: node.left)
-    if key < node.start { return }
-    if node.end.map({ key < $0 }) ?? true { payloads += node.payloads }
-    collectPayloads(containing: key, into: &payloads, below: node.right)
+    // Read single fields, because copying a node costs four retains.
+    var index = root
+    while index >= 0 {
+      if let greatest = nodes[index].greatestEnd, !(key < greatest) { return }
+      collectPayloads(containing: key, into: &payloads, below: nodes[index].left)
+      if key < nodes[index].start { return }
+      if nodes[index].end.map({ key < $0 }) ?? true { payloads += nodes[index].payloads }
+      index = nodes[index].right
+    }
   }
 
   // MARK: Tree structure
@@ -82,17 +76,17 @@ public struct IntervalTree<Payload: Equatable> {
     }
     let order = compare(start, end, with: index)
     if order == 0 {
-      self[node: index].payloads.append(payload)
+      nodes[index].payloads.append(payload)
       return index
     }
     if order < 0 {
-      let left = insert(start, end, payload, below: self[node: index].left)
-      self[node: index].left = left
-      if self[node: left].priority > self[node: index].priority { return rotateRight(index) }
+      let left = insert(start, end, payload, below: nodes[index].left)
+      nodes[index].left = left
+      if nodes[left].priority > nodes[index].priority { return rotateRight(index) }
     } else {
-      let right = insert(start, end, payload, below: self[node: index].right)
-      self[node: index].right = right
-      if self[node: right].priority > self[node: index].priority { return rotateLeft(index) }
+      let right = insert(start, end, payload, below: nodes[index].right)
+      nodes[index].right = right
+      if nodes[right].priority > nodes[index].priority { return rotateLeft(index) }
     }
     updateGreatestEnd(index)
     return index
@@ -104,18 +98,19 @@ public struct IntervalTree<Payload: Equatable> {
     guard index >= 0 else { return index }
     let order = compare(start, end, with: index)
     if order < 0 {
-      let left = remove(start, end, payload, &removed, below: self[node: index].left)
-      self[node: index].left = left
+      let left = remove(start, end, payload, &removed, below: nodes[index].left)
+      nodes[index].left = left
     } else if order > 0 {
-      let right = remove(start, end, payload, &removed, below: self[node: index].right)
-      self[node: index].right = right
+      let right = remove(start, end, payload, &removed, below: nodes[index].right)
+      nodes[index].right = right
     } else {
-      guard let position = self[node: index].payloads.firstIndex(of: payload) else { return index }
+      guard let position = nodes[index].payloads.firstIndex(of: payload) else { return index }
       removed = true
-      self[node: index].payloads.remove(at: position)
-      if self[node: index].payloads.isEmpty {
-        let joined = joinSubtrees(self[node: index].left, self[node: index].right)
-        nodes[index] = nil
+      nodes[index].payloads.remove(at: position)
+      if nodes[index].payloads.isEmpty {
+        let joined = joinSubtrees(nodes[index].left, nodes[index].right)
+        // Release the keys of the unused node.
+        nodes[index] = Node(start: Bytes(), end: nil, payloads: [], priority: 0)
         free.append(index)
         return joined
       }
@@ -128,51 +123,51 @@ public struct IntervalTree<Payload: Equatable> {
   private mutating func joinSubtrees(_ left: Int, _ right: Int) -> Int {
     if left < 0 { return right }
     if right < 0 { return left }
-    if self[node: left].priority > self[node: right].priority {
-      let joined = joinSubtrees(self[node: left].right, right)
-      self[node: left].right = joined
+    if nodes[left].priority > nodes[right].priority {
+      let joined = joinSubtrees(nodes[left].right, right)
+      nodes[left].right = joined
       updateGreatestEnd(left)
       return left
     }
-    let joined = joinSubtrees(left, self[node: right].left)
-    self[node: right].left = joined
+    let joined = joinSubtrees(left, nodes[right].left)
+    nodes[right].left = joined
     updateGreatestEnd(right)
     return right
   }
 
   private mutating func rotateRight(_ index: Int) -> Int {
-    let left = self[node: index].left
-    self[node: index].left = self[node: left].right
-    self[node: left].right = index
+    let left = nodes[index].left
+    nodes[index].left = nodes[left].right
+    nodes[left].right = index
     updateGreatestEnd(index)
     updateGreatestEnd(left)
     return left
   }
 
   private mutating func rotateLeft(_ index: Int) -> Int {
-    let right = self[node: index].right
-    self[node: index].right = self[node: right].left
-    self[node: right].left = index
+    let right = nodes[index].right
+    nodes[index].right = nodes[right].left
+    nodes[right].left = index
     updateGreatestEnd(index)
     updateGreatestEnd(right)
     return right
   }
 
   private mutating func updateGreatestEnd(_ index: Int) {
-    let node = self[node: index]
+    let node = nodes[index]
     var greatest = node.end
     for child in [node.left, node.right] where child >= 0 {
-      guard let own = greatest, let other = self[node: child].greatestEnd else {
+      guard let own = greatest, let other = nodes[child].greatestEnd else {
         greatest = nil
         break
       }
       greatest = max(own, other)
     }
-    self[node: index].greatestEnd = greatest
+    nodes[index].greatestEnd = greatest
   }
 
   private func compare(_ start: Bytes, _ end: Bytes?, with index: Int) -> Int {
-    let node = self[node: index]
+    let node = nodes[index]
     if start != node.start { return start < node.start ? -1 : 1 }
     switch (end, node.end) {
     case (nil, nil): return 0
