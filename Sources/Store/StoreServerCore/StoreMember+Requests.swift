@@ -148,7 +148,7 @@ extension StoreMember {
     if request.isReadOnly {
       enqueueRead(.transaction(request), origin, identity, isSerializable: request.isSerializable)
     } else if request.mayPut {
-      try proposePut(.transaction, body, identity, for: .unary(origin))
+      try proposePut(.transaction, body, identity, for: .unary(origin), transaction: request)
     } else {
       propose(.transaction, body, identity, for: .unary(origin))
     }

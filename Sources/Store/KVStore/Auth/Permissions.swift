@@ -71,7 +71,10 @@ struct Permissions {
   /// Whether the entire range is permitted. An empty range, whose end is not after its start, is
   /// evaluated by its start.
   func covers(_ range: KeyRange, _ access: KeyAccessMode) -> Bool {
-    isAdministrator || (access == .read ? reads : writes).covers(range.start, range.exclusiveEnd)
+    if isAdministrator { return true }
+    // A single key is evaluated as an empty range, which avoids allocating its successor.
+    let end = range.isSingle ? range.start : range.end
+    return (access == .read ? reads : writes).covers(range.start, end)
   }
 
   /// The keys whose existence permits reading exactly this key.

@@ -28,11 +28,12 @@ extension StoreMember {
 
   /// Proposes a write that needs space. As in etcd, a write that would exceed the quota never
   /// reaches the log, and the alarm is active by the time that the client gets the error.
+  /// `transaction` is the decoded `body`, if the caller has it.
   mutating func proposePut(
     _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
-    for client: PendingWrites.Requester
+    for client: PendingWrites.Requester, transaction: TxnRequest? = nil
   ) throws(KVError) {
-    try rejectControllerWriteToNodeKey(identity, kind, body)
+    try rejectControllerWriteToNodeKey(identity, kind, body, transaction: transaction)
     let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes
     guard fits || mayUseReservedSpace(identity) else {
       guard isNearQuota, !keySpace.hasAlarm(.nospace), let leader = raft.leader else {
