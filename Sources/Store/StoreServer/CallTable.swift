@@ -50,10 +50,13 @@ public struct CallTable: Sendable {
   }
 
   /// Handles the end of a client's messages. Throws if a unary call has received no request.
-  public func handleHalfClose(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
-    guard let call = calls[origin] else { return nil }
-    if call.method.isStream { return .halfClosed(origin, call.method) }
-    guard call.hasMessage else { throw .noMessage }
+  ///
+  /// It is `mutating` only so that the owning class borrows the table instead of copying it.
+  public mutating func handleHalfClose(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
+    guard let index = calls.index(forKey: origin) else { return nil }
+    let method = calls[at: index].method
+    if method.isStream { return .halfClosed(origin, method) }
+    guard calls[at: index].hasMessage else { throw .noMessage }
     return nil
   }
 

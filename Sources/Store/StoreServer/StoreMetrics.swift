@@ -175,8 +175,11 @@ final class StoreMetrics: Sendable {
   /// Counts a request, even if it is then rejected. etcd's Go client sends its `version`.
   func recordRequest(_ method: RPCMethod, version: Bytes?) {
     let index = version.flatMap { version in clientRequests.firstIndex { $0.version == version } }
-    let (_, unary, stream) = clientRequests[index ?? 0]
-    (method.isStream || method.isServerStream ? stream : unary).increment()
+    if method.isStream || method.isServerStream {
+      clientRequests[index ?? 0].stream.increment()
+    } else {
+      clientRequests[index ?? 0].unary.increment()
+    }
   }
 
   func recordCallStart(_ method: RPCMethod) {
