@@ -16,10 +16,8 @@ struct MessageDecoder {
     guard depth < ProtobufReader.depthMax else { throw .tooDeep }
     guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
     var found: [String: JSONValue] = [:]
-    if let table = MessageFieldTable.kubernetes[type.name] {
-      do throws(ProtobufError) { try decodeFields(bytes, table, into: &found) } catch {
-        throw .malformed(error)
-      }
+    do throws(ProtobufError) { try decodeFields(bytes, type.fieldTable, into: &found) } catch {
+      throw .malformed(error)
     }
     var object = JSONObject()
     for field in type.fields {

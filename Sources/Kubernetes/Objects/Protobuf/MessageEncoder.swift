@@ -19,8 +19,7 @@ struct MessageEncoder {
       return bytes
     }
     guard let object = value.object else { throw .badValue(field: path) }
-    let table = MessageFieldTable.kubernetes[type.name] ?? MessageFieldTable()
-    return try encodeMessage(object, table, at: path)
+    return try encodeMessage(object, type.fieldTable, at: path)
   }
 
   /// Encodes the fields in field number order, as Kubernetes does.

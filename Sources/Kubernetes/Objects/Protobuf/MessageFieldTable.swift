@@ -1,3 +1,5 @@
+import Base
+
 /// Maps the field numbers of a message to their schemas.
 struct MessageFieldTable: Sendable {
   indirect enum FieldEntry: Sendable {
@@ -7,9 +9,6 @@ struct MessageFieldTable: Sendable {
   }
 
   private(set) var slots: [UInt32: FieldEntry] = [:]
-
-  static let kubernetes: [String: MessageFieldTable] = Dictionary(
-    uniqueKeysWithValues: Schema.kubernetes.types.map { ($0.name, MessageFieldTable(of: $0)) })
 
   init() {}
 
@@ -34,4 +33,8 @@ struct MessageFieldTable: Sendable {
     inner.add(field, at: numbers.dropFirst())
     slots[first] = .inlined(inner)
   }
+}
+
+extension TypeSchema {
+  var fieldTable: MessageFieldTable { cachedFieldTable.value { MessageFieldTable(of: self) } }
 }

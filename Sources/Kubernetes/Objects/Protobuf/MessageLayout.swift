@@ -3,9 +3,6 @@ import Base
 /// The fields of a protobuf message in the order in which they are written, with their types
 /// resolved for `MessageTranscoder`.
 final class MessageLayout: Sendable {
-  /// The layout of each built-in type, at the type's index in the schema.
-  static let kubernetes = Schema.kubernetes.types.map(MessageLayout.init)
-
   final class Field: Sendable {
     let schema: FieldSchema
     let name: Bytes
@@ -38,7 +35,7 @@ final class MessageLayout: Sendable {
 
   enum ElementEncoding {
     case string, integer, boolean, quantity, embeddedJSON
-    case message(typeIndex: Int)
+    case message(TypeSchema)
     /// A type that only `MessageEncoder` writes.
     case other
 
@@ -48,9 +45,9 @@ final class MessageLayout: Sendable {
       case .int32, .int64: self = .integer
       case .boolean: self = .boolean
       case .object(let name):
-        let index = Schema.kubernetes.typeIndex(name)
-        switch (index, index.map { Schema.kubernetes.types[$0].jsonForm }) {
-        case (let index?, .fields): self = .message(typeIndex: index)
+        let type = Schema.kubernetes.type(name)
+        switch (type, type?.jsonForm) {
+        case (let type?, .fields): self = .message(type)
         case (_, .quantity): self = .quantity
         case (_, .any), (_, .anyObject): self = .embeddedJSON
         default: self = .other
@@ -63,7 +60,7 @@ final class MessageLayout: Sendable {
   let fields: [Field]
   private let nameHashes: [Int]
 
-  private init(_ type: TypeSchema) {
+  fileprivate init(_ type: TypeSchema) {
     fields = Self.fields(of: MessageFieldTable(of: type), parents: [])
     nameHashes = fields.map { Self.hash(of: $0.name) }
   }
@@ -86,4 +83,8 @@ final class MessageLayout: Sendable {
   private static func hash(of name: Bytes) -> Int {
     name.isEmpty ? 0 : name.count << 16 | Int(name[0]) << 8 | Int(name[name.count - 1])
   }
+}
+
+extension TypeSchema {
+  var messageLayout: MessageLayout { cachedMessageLayout.value { MessageLayout(self) } }
 }

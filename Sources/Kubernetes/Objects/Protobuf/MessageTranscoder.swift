@@ -22,7 +22,6 @@ struct MessageTranscoder {
 
   private let text: [UInt8]
   private let bytes: Bytes
-  private let layouts = MessageLayout.kubernetes
   private var position = 0
   private var depth = 0
   private var output: ByteBuffer
@@ -35,7 +34,8 @@ struct MessageTranscoder {
   /// `MessageEncoder`.
   static func message(for json: Bytes, typeIndex: Int) -> Bytes? {
     var transcoder = MessageTranscoder(json.array)
-    guard (try? transcoder.writeFields(transcoder.layouts[typeIndex])) != nil else { return nil }
+    let layout = Schema.kubernetes.types[typeIndex].messageLayout
+    guard (try? transcoder.writeFields(layout)) != nil else { return nil }
     return transcoder.output.take()
   }
 
@@ -161,11 +161,11 @@ struct MessageTranscoder {
       if let string = consumeUnescapedString() { return writeWrapped(string, field: number) }
     case .embeddedJSON:
       if let json = consumeValueInGoForm() { return writeWrapped(json, field: number) }
-    case .message(let typeIndex):
+    case .message(let type):
       guard depth < Self.depthMax else { throw UnsupportedJSONError() }
       let message = output.beginMessage(field: number)
       depth += 1
-      try writeFields(layouts[typeIndex])
+      try writeFields(type.messageLayout)
       depth -= 1
       return output.endPrefixed(at: message)
     case .other: break

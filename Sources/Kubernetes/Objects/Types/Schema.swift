@@ -68,6 +68,8 @@ public final class TypeSchema: Sendable {
   /// Messages whose fields JSON inlines.
   public let embedded: [EmbeddedMessage]
   public let unions: [Union]
+  let cachedFieldTable = LazyValue<MessageFieldTable>()
+  let cachedMessageLayout = LazyValue<MessageLayout>()
   /// The position of the type in the schema's text.
   private let number: UInt16
   private let fieldNames: [String]
