@@ -184,7 +184,7 @@ enum CustomJSONTypeCodec {
     return buffer.take()
   }
 
-  private static func unixSeconds(_ time: WallTime) -> Int64 {
+  static func unixSeconds(_ time: WallTime) -> Int64 {
     let (quotient, remainder) = time.milliseconds.quotientAndRemainder(dividingBy: 1000)
     return remainder < 0 ? quotient - 1 : quotient
   }

@@ -34,7 +34,7 @@ final class MessageLayout: Sendable {
   }
 
   enum ElementEncoding {
-    case string, integer, boolean, quantity, embeddedJSON
+    case string, integer, boolean, quantity, time, embeddedJSON
     case message(TypeSchema)
     /// A type that only `MessageEncoder` writes.
     case other
@@ -49,6 +49,7 @@ final class MessageLayout: Sendable {
         switch (type, type?.jsonForm) {
         case (let type?, .fields): self = .message(type)
         case (_, .quantity): self = .quantity
+        case (_, .time): self = .time
         case (_, .any), (_, .anyObject): self = .embeddedJSON
         default: self = .other
         }
@@ -77,7 +78,10 @@ final class MessageLayout: Sendable {
   /// Returns the position in `fields` of the field with this JSON name.
   func index(ofField name: Bytes) -> Int? {
     let hash = Self.hash(of: name)
-    return nameHashes.indices.first { nameHashes[$0] == hash && fields[$0].name == name }
+    for index in 0..<nameHashes.count where nameHashes[index] == hash {
+      if fields[index].name == name { return index }
+    }
+    return nil
   }
 
   private static func hash(of name: Bytes) -> Int {

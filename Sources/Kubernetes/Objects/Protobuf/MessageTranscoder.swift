@@ -49,27 +49,37 @@ struct MessageTranscoder {
 
   private mutating func writeFields(_ layout: MessageLayout) throws(UnsupportedJSONError) {
     let (first, start) = (members.count, output.count)
-    var (previous, isInOrder) = (-1, true)
+    var isInOrder = true
     var hasMore = try consumeOpening("{", "}")
     while hasMore {
       let name = try consumeMemberName()
       if let index = layout.index(ofField: bytes[name]) {
         let (field, fieldStart) = (layout.fields[index], output.count)
         if !consumeNull() { try writeField(field) }
-        members.append(
-          EncodedMember(fieldIndex: index, name: name, output: fieldStart..<output.count))
-        isInOrder = isInOrder && index > previous && field.parents.isEmpty
-        previous = index
+        let member = EncodedMember(fieldIndex: index, name: name, output: fieldStart..<output.count)
+        let isLast = try insertInFieldOrder(member, from: first)
+        isInOrder = isInOrder && isLast && field.parents.isEmpty
       } else {
         _ = try consumeValue()
       }
       hasMore = try consumeSeparator(or: "}")
     }
-    if !isInOrder {
-      sortMembers(from: first) { $0.fieldIndex < $1.fieldIndex }
-      rewriteMembers(from: first, at: start, layout)
-    }
+    if !isInOrder { rewriteMembers(from: first, at: start, layout) }
     members.removeLast(members.count - first)
+  }
+
+  /// Inserts a member among those from `first` on, and returns whether it is the last of them.
+  /// Duplicates are rejected, so the number of the type's fields limits the work.
+  private mutating func insertInFieldOrder(_ member: EncodedMember, from first: Int)
+    throws(UnsupportedJSONError) -> Bool
+  {
+    var index = members.count
+    while index > first, members[index - 1].fieldIndex >= member.fieldIndex {
+      index -= 1
+      if members[index].fieldIndex == member.fieldIndex { throw UnsupportedJSONError() }
+    }
+    members.insert(member, at: index)
+    return index == members.count - 1
   }
 
   private mutating func writeField(_ field: MessageLayout.Field) throws(UnsupportedJSONError) {
@@ -106,17 +116,12 @@ struct MessageTranscoder {
       hasMore = try consumeSeparator(or: "}")
     }
     if !isInOrder {
-      sortMembers(from: first) { bytes[$0.name] < bytes[$1.name] }
+      // Sorting a slice in place would copy the stack.
+      let sorted = members[first...].sorted { bytes[$0.name] < bytes[$1.name] }
+      members.replaceSubrange(first..., with: sorted)
       rewriteMembers(from: first, at: start, nil)
     }
     members.removeLast(members.count - first)
-  }
-
-  private mutating func sortMembers(
-    from first: Int, by precedes: (EncodedMember, EncodedMember) -> Bool
-  ) {
-    // Sorting a slice in place would copy the stack.
-    members.replaceSubrange(first..., with: members[first...].sorted(by: precedes))
   }
 
   /// Writes the output from the offset `start` again, in the order of `members`, and wraps inlined
@@ -159,6 +164,8 @@ struct MessageTranscoder {
       }
     case .quantity:
       if let string = consumeUnescapedString() { return writeWrapped(string, field: number) }
+    case .time:
+      if let time = consumeTime() { return writeTime(time, field: number) }
     case .embeddedJSON:
       if let json = consumeValueInGoForm() { return writeWrapped(json, field: number) }
     case .message(let type):
@@ -180,6 +187,13 @@ struct MessageTranscoder {
     output.write(varint: UInt64(field << 3 | 2))
     output.write(varint: UInt64(1 + prefixedLength(content.count)))
     output.write(bytes: content, field: 1)
+  }
+
+  private mutating func writeTime(_ time: WallTime, field: UInt32) {
+    let message = output.beginMessage(field: field)
+    output.write(varint: UInt64(bitPattern: CustomJSONTypeCodec.unixSeconds(time)), field: 1)
+    output.write(varint: 0, field: 2)
+    output.endPrefixed(at: message)
   }
 
   private mutating func parseAndWriteValue(
@@ -242,6 +256,15 @@ struct MessageTranscoder {
     return bytes[start..<end]
   }
 
+  private mutating func consumeTime() -> WallTime? {
+    let start = position
+    if let string = consumeUnescapedString(), let time = WallTime(rfc3339: string.text) {
+      return time
+    }
+    position = start
+    return nil
+  }
+
   /// Consumes an integer of up to nine digits, which fits in every integer field.
   private mutating func consumeSmallInteger() -> UInt64? {
     var (end, value) = (position, UInt64(0))
@@ -258,15 +281,25 @@ struct MessageTranscoder {
   private mutating func consumeValueInGoForm() -> Bytes? {
     guard position < text.count, let end = text.jsonValueEnd(from: position) else { return nil }
     let value = bytes[position..<end]
-    var isAfterBackslash = false
-    let needsRewriting = value.firstOffset { byte in
-      defer { isAfterBackslash = byte == UInt8(ascii: "\\") }
-      return byte <= 0x20 || byte >= 0x80 || byte == UInt8(ascii: "<") || byte == UInt8(ascii: ">")
-        || byte == UInt8(ascii: "&") || isAfterBackslash && byte != UInt8(ascii: "\"")
+    guard !value.isEmpty, !Self.mayDifferFromGoForm(text.span.extracting(position..<end)) else {
+      return nil
     }
-    guard needsRewriting == nil, !value.isEmpty else { return nil }
     position = end
     return value
+  }
+
+  /// The loop has no branches, so that it can be vectorized.
+  private static func mayDifferFromGoForm(_ text: Span<UInt8>) -> Bool {
+    func bit(_ condition: Bool) -> UInt8 { condition ? 1 : 0 }
+    var (found, previous) = (UInt8(0), UInt8(0))
+    for offset in text.indices {
+      let byte = text[offset]
+      found |= bit(byte <= 0x20) | bit(byte >= 0x80) | bit(byte == UInt8(ascii: "&"))
+      found |= bit(byte == UInt8(ascii: "<")) | bit(byte == UInt8(ascii: ">"))
+      found |= bit(previous == UInt8(ascii: "\\")) & bit(byte != UInt8(ascii: "\""))
+      previous = byte
+    }
+    return found != 0
   }
 
   private mutating func consumeValue() throws(UnsupportedJSONError) -> Bytes {
