@@ -55,6 +55,54 @@ import Testing
     #expect(rejectedCount > 0 && rejectedCount < Self.kinds.count)
   }
 
+  @Test(arguments: 1...UInt64(4))
+  func `reusing recent values gives the same bytes as with MessageEncoder`(seed: UInt64) throws {
+    var generator = ObjectGenerator(random: PRNG(seed: seed), invalidOneIn: nil)
+    var recent: RecentFieldValues? = RecentFieldValues()
+    for index in Self.kinds {
+      let texts = (0..<2).map { _ in Bytes(generator.object(Schema.kubernetes.types[index]).text())
+      }
+      // A changed digit leaves most values the same, and gives the others a common prefix.
+      let similar = Bytes(texts[0].array.map { $0 == UInt8(ascii: "8") ? UInt8(ascii: "7") : $0 })
+      for json in texts + [similar, texts[0]] {
+        let message = MessageTranscoder.message(for: json, typeIndex: index, reusing: &recent)
+        #expect(message == (try reference(json, index)), "\(json)")
+        #expect(try #require(recent).size <= RecentFieldValues.bytesMax)
+      }
+    }
+    #expect(try #require(recent).size > 0)
+  }
+
+  @Test(arguments: 1...UInt64(4))
+  func `a resourceVersion is added only to metadata that has none`(seed: UInt64) throws {
+    var generator = ObjectGenerator(random: PRNG(seed: seed), invalidOneIn: nil)
+    var recent: RecentFieldValues? = RecentFieldValues()
+    var addedCount = 0
+    for index in Self.kinds {
+      let type = Schema.kubernetes.types[index]
+      var object = try #require(generator.object(type).object)
+      let message = MessageTranscoder.message(
+        for: object.bytes, typeIndex: index, resourceVersion: "42", reusing: &recent)
+      guard case .object("meta.v1.ObjectMeta")? = type.field("metadata")?.type,
+        var metadata = object["metadata"]?.object, metadata["resourceVersion"] == Optional.none
+      else {
+        #expect(message == nil)
+        continue
+      }
+      metadata["resourceVersion"] = "42"
+      object["metadata"] = .object(metadata)
+      #expect(message == (try reference(object.bytes, index)))
+      addedCount += 1
+    }
+    #expect(addedCount > 0)
+  }
+
+  @Test func `an object with a duplicate member is left to MessageEncoder`() throws {
+    let index = try #require(Schema.kubernetes.typeIndex("core.v1.Pod"))
+    let json: Bytes = #"{"spec":{"nodeName":"a","hostname":"b","nodeName":"c"}}"#
+    #expect(MessageTranscoder.message(for: json, typeIndex: index) == nil)
+  }
+
   @Test func `truncated and mutated text never traps`() throws {
     var generator = ObjectGenerator(random: PRNG(seed: 7), invalidOneIn: nil)
     let index = try #require(Schema.kubernetes.typeIndex("core.v1.Pod"))

@@ -37,6 +37,11 @@ struct ObjectAtRevision: Sendable {
         key: StoreKey.object(key).bytes, modRevision: revision, value: value))
   }
 
+  /// Whether the stored value has the API version of `kind`, and so needs no conversion.
+  func isStored(as kind: Kind) -> Bool {
+    kind.isIdentical(to: key.kind) || kind.apiVersion == key.kind.apiVersion
+  }
+
   /// Returns the object for a response: with its resourceVersion, in the requested version.
   func json(as kind: Kind) -> JSONObject {
     if let custom = kind.custom { return json(as: custom) }

@@ -28,6 +28,7 @@ struct ProtobufMessageCache: Sendable {
   }
 
   private var entries: [Key: Entry] = [:]
+  private var recentValues: RecentFieldValues? = RecentFieldValues()
   private(set) var size = 0
   private(set) var expiry: Instant?
 
@@ -42,7 +43,9 @@ struct ProtobufMessageCache: Sendable {
       }
       (entries[key], size) = (nil, size - entry.size)
     }
-    guard let message = format.protobufMessage(of: state, as: kind) else { return nil }
+    guard let message = format.protobufMessage(of: state, as: kind, reusing: &recentValues) else {
+      return nil
+    }
     let entry = Entry(revision: state.revision, value: state.value, message: message)
     if size + entry.size <= Self.bytesMax { (entries[key], size) = (entry, size + entry.size) }
     return (message, false)

@@ -89,6 +89,19 @@ extension ResponseFormat {
 
   /// Returns a stored object's protobuf message without an envelope, or nil if it has none.
   func protobufMessage(of state: ObjectAtRevision, as kind: Kind) -> Bytes? {
+    var recent: RecentFieldValues?
+    return protobufMessage(of: state, as: kind, reusing: &recent)
+  }
+
+  func protobufMessage(
+    of state: ObjectAtRevision, as kind: Kind, reusing recent: inout RecentFieldValues?
+  ) -> Bytes? {
+    if form == .full, state.isStored(as: kind),
+      let message = ProtobufObject.message(
+        forStored: state.value, revision: state.revision, of: kind, reusing: &recent)
+    {
+      return message
+    }
     var buffer = ByteBuffer()
     write(state, as: kind, .standalone, into: &buffer)
     let type = objectType(of: kind)
@@ -106,9 +119,7 @@ extension ResponseFormat {
     into buffer: inout ByteBuffer
   ) {
     if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
-    let isAsStored =
-      kind.isIdentical(to: state.key.kind) || kind.apiVersion == state.key.kind.apiVersion
-    let text = isAsStored ? StoredObjectJSON(state.value) : nil
+    let text = state.isStored(as: kind) ? StoredObjectJSON(state.value) : nil
     switch form {
     case .full, .table:
       let kindToWrite =

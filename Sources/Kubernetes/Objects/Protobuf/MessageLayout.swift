@@ -5,7 +5,6 @@ import Base
 final class MessageLayout: Sendable {
   final class Field: Sendable {
     let schema: FieldSchema
-    let name: Bytes
     let number: UInt32
     /// The field numbers of the enclosing messages that JSON inlines, outermost first.
     let parents: [UInt32]
@@ -15,8 +14,7 @@ final class MessageLayout: Sendable {
     let element: ElementEncoding
 
     fileprivate init(_ schema: FieldSchema, number: UInt32, parents: [UInt32]) {
-      (self.schema, self.name) = (schema, Bytes(schema.name))
-      (self.number, self.parents) = (number, parents)
+      (self.schema, self.number, self.parents) = (schema, number, parents)
       (repetition, elementType) =
         switch schema.type {
         case .list(let type): (schema.wireType == nil ? .list : .wrappedStrings, type)
@@ -25,6 +23,8 @@ final class MessageLayout: Sendable {
         }
       element = ElementEncoding(elementType)
     }
+
+    var isTime: Bool { if case .time = element { true } else { false } }
   }
 
   enum Repetition {
@@ -59,11 +59,26 @@ final class MessageLayout: Sendable {
   }
 
   let fields: [Field]
-  private let nameHashes: [Int]
+  let hasInlinedFields: Bool
+  /// The position of `resourceVersion` in `fields`. Nil unless the type is ObjectMeta.
+  let resourceVersionIndex: Int?
+  /// The JSON names of all fields. They share one array, so that a search retains nothing.
+  private let names: [UInt8]
+  private let nameRanges: [Range<Int>]
 
   fileprivate init(_ type: TypeSchema) {
-    fields = Self.fields(of: MessageFieldTable(of: type), parents: [])
-    nameHashes = fields.map { Self.hash(of: $0.name) }
+    let fields = Self.fields(of: MessageFieldTable(of: type), parents: [])
+    var names: [UInt8] = []
+    nameRanges = fields.map { field in
+      let start = names.count
+      names += field.schema.name.utf8
+      return start..<names.count
+    }
+    (self.fields, self.names) = (fields, names)
+    hasInlinedFields = fields.contains { !$0.parents.isEmpty }
+    resourceVersionIndex =
+      type.name == "meta.v1.ObjectMeta"
+      ? fields.firstIndex { $0.schema.name == "resourceVersion" } : nil
   }
 
   private static func fields(of table: MessageFieldTable, parents: [UInt32]) -> [Field] {
@@ -75,17 +90,17 @@ final class MessageLayout: Sendable {
     }
   }
 
-  /// Returns the position in `fields` of the field with this JSON name.
-  func index(ofField name: Bytes) -> Int? {
-    let hash = Self.hash(of: name)
-    for index in 0..<nameHashes.count where nameHashes[index] == hash {
-      if fields[index].name == name { return index }
+  /// Returns the position in `fields` of the field whose JSON name is in this range of `text`.
+  func index(ofFieldNamed name: Range<Int>, in text: [UInt8]) -> Int? {
+    for index in 0..<nameRanges.count where nameRanges[index].count == name.count {
+      let start = nameRanges[index].lowerBound
+      var offset = 0
+      while offset < name.count, names[start + offset] == text[name.lowerBound + offset] {
+        offset += 1
+      }
+      if offset == name.count { return index }
     }
     return nil
-  }
-
-  private static func hash(of name: Bytes) -> Int {
-    name.isEmpty ? 0 : name.count << 16 | Int(name[0]) << 8 | Int(name[name.count - 1])
   }
 }
 

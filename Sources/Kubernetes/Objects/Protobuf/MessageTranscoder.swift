@@ -28,20 +28,35 @@ struct MessageTranscoder {
   /// A stack of the members of all open objects.
   private var members: [EncodedMember] = []
   /// Holds an object's output while it is reordered.
-  private var unordered = ByteBuffer()
+  private var unordered: ByteBuffer
+  private var recent: RecentFieldValues?
+  private var unwrittenResourceVersion: String?
 
   /// Returns the message for an object that the JSON parser accepts, or nil if the caller must use
-  /// `MessageEncoder`.
-  static func message(for json: Bytes, typeIndex: Int) -> Bytes? {
+  /// `MessageEncoder`. A `resourceVersion` is added to the metadata, which must not have one.
+  static func message(
+    for json: Bytes, typeIndex: Int, resourceVersion: String? = nil,
+    reusing recent: inout RecentFieldValues?
+  ) -> Bytes? {
     var transcoder = MessageTranscoder(json.array)
+    transcoder.unwrittenResourceVersion = resourceVersion
+    swap(&transcoder.recent, &recent)
+    defer { swap(&transcoder.recent, &recent) }
     let layout = Schema.kubernetes.types[typeIndex].messageLayout
-    guard (try? transcoder.writeFields(layout)) != nil else { return nil }
+    guard (try? transcoder.writeFields(layout)) != nil, transcoder.unwrittenResourceVersion == nil
+    else { return nil }
     return transcoder.output.take()
+  }
+
+  static func message(for json: Bytes, typeIndex: Int) -> Bytes? {
+    var recent: RecentFieldValues?
+    return message(for: json, typeIndex: typeIndex, reusing: &recent)
   }
 
   private init(_ text: [UInt8]) {
     (self.text, bytes) = (text, Bytes(text))
     output = ByteBuffer(capacity: text.count)
+    unordered = ByteBuffer(capacity: text.count)
     members.reserveCapacity(64)
   }
 
@@ -50,21 +65,27 @@ struct MessageTranscoder {
   private mutating func writeFields(_ layout: MessageLayout) throws(UnsupportedJSONError) {
     let (first, start) = (members.count, output.count)
     var isInOrder = true
+    if depth == 1, let index = layout.resourceVersionIndex,
+      let version = unwrittenResourceVersion.take()
+    {
+      output.write(string: version, field: layout.fields[index].number)
+      members.append(EncodedMember(fieldIndex: index, name: 0..<0, output: start..<output.count))
+    }
     var hasMore = try consumeOpening("{", "}")
     while hasMore {
       let name = try consumeMemberName()
-      if let index = layout.index(ofField: bytes[name]) {
+      if let index = layout.index(ofFieldNamed: name, in: text) {
         let (field, fieldStart) = (layout.fields[index], output.count)
-        if !consumeNull() { try writeField(field) }
+        if !consumeNull() { try reuseOrWriteField(field) }
         let member = EncodedMember(fieldIndex: index, name: name, output: fieldStart..<output.count)
         let isLast = try insertInFieldOrder(member, from: first)
-        isInOrder = isInOrder && isLast && field.parents.isEmpty
+        isInOrder = isInOrder && isLast
       } else {
         _ = try consumeValue()
       }
       hasMore = try consumeSeparator(or: "}")
     }
-    if !isInOrder { rewriteMembers(from: first, at: start, layout) }
+    if !isInOrder || layout.hasInlinedFields { rewriteMembers(from: first, at: start, layout) }
     members.removeLast(members.count - first)
   }
 
@@ -74,12 +95,28 @@ struct MessageTranscoder {
     throws(UnsupportedJSONError) -> Bool
   {
     var index = members.count
+    members.append(member)
     while index > first, members[index - 1].fieldIndex >= member.fieldIndex {
+      if members[index - 1].fieldIndex == member.fieldIndex { throw UnsupportedJSONError() }
+      members.swapAt(index - 1, index)
       index -= 1
-      if members[index].fieldIndex == member.fieldIndex { throw UnsupportedJSONError() }
     }
-    members.insert(member, at: index)
     return index == members.count - 1
+  }
+
+  private mutating func reuseOrWriteField(_ field: MessageLayout.Field)
+    throws(UnsupportedJSONError)
+  {
+    // The top-level members rarely repeat, and other scalars are cheaper to convert than to find.
+    guard recent != nil, depth > 0, isAt("{") || isAt("[") || field.isTime && isAt("\"") else {
+      return try writeField(field)
+    }
+    if let length = recent?.writeValue(of: field, matching: bytes, at: position, into: &output) {
+      return position += length
+    }
+    let (textStart, outputStart) = (position, output.count)
+    try writeField(field)
+    recent?.insert(bytes[textStart..<position], as: output.bytes.dropFirst(outputStart), of: field)
   }
 
   private mutating func writeField(_ field: MessageLayout.Field) throws(UnsupportedJSONError) {
@@ -128,13 +165,13 @@ struct MessageTranscoder {
   /// fields in their messages. A map has no layout.
   private mutating func rewriteMembers(from first: Int, at start: Int, _ layout: MessageLayout?) {
     unordered.removeAll()
-    unordered.write(output.bytes.dropFirst(start))
+    unordered.write(start..<output.count, of: output)
     output.truncate(to: start)
-    let unordered = unordered.bytes
     var open: [(number: UInt32, start: Int)] = []
     for index in first..<members.count where !members[index].output.isEmpty {
       let member = members[index]
-      if let parents = layout?.fields[member.fieldIndex].parents, parents.count + open.count > 0 {
+      if let layout, layout.hasInlinedFields {
+        let parents = layout.fields[member.fieldIndex].parents
         while !parents.starts(with: open, by: { $0 == $1.number }) {
           output.endPrefixed(at: open.removeLast().start)
         }
@@ -142,7 +179,8 @@ struct MessageTranscoder {
           open.append((number, output.beginMessage(field: number)))
         }
       }
-      output.write(unordered[member.output.lowerBound - start..<member.output.upperBound - start])
+      output.write(
+        member.output.lowerBound - start..<member.output.upperBound - start, of: unordered)
     }
     while let message = open.popLast() { output.endPrefixed(at: message.start) }
   }
@@ -281,25 +319,15 @@ struct MessageTranscoder {
   private mutating func consumeValueInGoForm() -> Bytes? {
     guard position < text.count, let end = text.jsonValueEnd(from: position) else { return nil }
     let value = bytes[position..<end]
-    guard !value.isEmpty, !Self.mayDifferFromGoForm(text.span.extracting(position..<end)) else {
-      return nil
+    var isAfterBackslash = false
+    let needsRewriting = value.firstOffset { byte in
+      defer { isAfterBackslash = byte == UInt8(ascii: "\\") }
+      return byte <= 0x20 || byte >= 0x80 || byte == UInt8(ascii: "<") || byte == UInt8(ascii: ">")
+        || byte == UInt8(ascii: "&") || isAfterBackslash && byte != UInt8(ascii: "\"")
     }
+    guard needsRewriting == nil, !value.isEmpty else { return nil }
     position = end
     return value
-  }
-
-  /// The loop has no branches, so that it can be vectorized.
-  private static func mayDifferFromGoForm(_ text: Span<UInt8>) -> Bool {
-    func bit(_ condition: Bool) -> UInt8 { condition ? 1 : 0 }
-    var (found, previous) = (UInt8(0), UInt8(0))
-    for offset in text.indices {
-      let byte = text[offset]
-      found |= bit(byte <= 0x20) | bit(byte >= 0x80) | bit(byte == UInt8(ascii: "&"))
-      found |= bit(byte == UInt8(ascii: "<")) | bit(byte == UInt8(ascii: ">"))
-      found |= bit(previous == UInt8(ascii: "\\")) & bit(byte != UInt8(ascii: "\""))
-      previous = byte
-    }
-    return found != 0
   }
 
   private mutating func consumeValue() throws(UnsupportedJSONError) -> Bytes {

@@ -77,15 +77,32 @@ public enum ProtobufObject {
   /// Encodes an object's valid JSON text as a protobuf message, without the envelope. Returns nil
   /// if the object has no protobuf form.
   public static func message(for json: Bytes, apiVersion: String, kind: String) -> Bytes? {
-    guard let index = Schema.kubernetes.typeIndex(apiVersion: apiVersion, kind: kind) else {
-      return nil
-    }
+    guard let index = encodableTypeIndex(apiVersion: apiVersion, kind: kind) else { return nil }
     let type = Schema.kubernetes.types[index]
-    guard type.jsonForm == .fields, type.hasProtobuf else { return nil }
     if let message = MessageTranscoder.message(for: json, typeIndex: index) { return message }
     let options = JSONOptions(depthMax: .max, bytesMax: .max, duplicateMembers: .lastWins)
     return try? MessageEncoder(depth: 0).encodeMessage(
       JSONValue(parsing: json, options: options), type, at: kind)
+  }
+
+  /// Encodes a stored object's text as a message with this revision as its resourceVersion. Returns
+  /// nil for unusual text, such as text with white space, which `message(for:)` may still accept.
+  public static func message(
+    forStored json: Bytes, revision: Int64, of kind: Kind, reusing recent: inout RecentFieldValues?
+  ) -> Bytes? {
+    guard !kind.isCustom, revision > 0,
+      let index = encodableTypeIndex(apiVersion: kind.apiVersion, kind: kind.name)
+    else { return nil }
+    return MessageTranscoder.message(
+      for: json, typeIndex: index, resourceVersion: String(revision), reusing: &recent)
+  }
+
+  private static func encodableTypeIndex(apiVersion: String, kind: String) -> Int? {
+    guard let index = Schema.kubernetes.typeIndex(apiVersion: apiVersion, kind: kind) else {
+      return nil
+    }
+    let type = Schema.kubernetes.types[index]
+    return type.jsonForm == .fields && type.hasProtobuf ? index : nil
   }
 
   /// Returns the bytes of an envelope that precede a message of `length` bytes.
