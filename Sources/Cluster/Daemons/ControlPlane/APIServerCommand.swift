@@ -233,6 +233,9 @@ public struct APIServerFlags {
 private func runAPIServer(
   _ configuration: APIServerConfiguration, _ values: FlagValues, _ logger: Logger
 ) -> Int32 {
+  // Each chunk of a list and each large object needs several buffers of over 100 kB. Retain freed
+  // memory for them, because new pages would account for a third of the cost of a list.
+  Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 4 << 20)
   do {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()

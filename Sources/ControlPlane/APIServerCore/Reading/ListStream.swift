@@ -107,7 +107,7 @@ public struct ListStream: Sendable {
       representation.encoding = .json
       rest = items
     }
-    var buffer = ByteBuffer()
+    var buffer = ByteBuffer(capacity: chunkCapacity)
     if !hasStarted {
       hasStarted = true
       writeListStart(&buffer)
@@ -124,18 +124,27 @@ public struct ListStream: Sendable {
     return Chunk(bytes: buffer.take(), isLast: isLast, cost: items)
   }
 
+  /// Enough space for a typical chunk. A buffer that grows is copied to new pages each time.
+  private var chunkCapacity: Int {
+    let itemBytes = 16 << 10
+    return min(rest.count * itemBytes, Self.batchBytesMax) + itemBytes
+  }
+
   // MARK: - Protobuf
 
   /// Passes over the items twice: first to measure them, and then to send them. The list is thus
   /// never held in memory. Returns nil in the first pass if an object has no protobuf form.
   private mutating func nextProtobufChunk(_ messages: inout ProtobufMessageCache) -> Chunk? {
     var (chunk, buffer, cachedCount) = (Chunk(), ByteBuffer(), 0)
+    if hasStarted { buffer.reserve(chunkCapacity) }
     while buffer.count < Self.batchBytesMax, chunk.cost < Self.batchItemsMax {
       guard let state = rest.popFirst() else {
         chunk.isLast = hasStarted
         if hasStarted { buffer.write(ProtobufObject.envelopeEnd); break }
+        rest = items
+        buffer.reserve(chunkCapacity)
         guard writeProtobufStart(&buffer) else { return nil }
-        (rest, hasStarted) = (items, true)
+        hasStarted = true
         continue
       }
       guard let (message, wasCached) = messages.message(of: state, as: kind, representation) else {
@@ -163,7 +172,6 @@ public struct ListStream: Sendable {
       let head = ProtobufObject.message(
         for: list.json.bytes, apiVersion: list.apiVersion, kind: list.kind)
     else { return false }
-    buffer.reserve(min(protobufLength, Self.batchBytesMax) + 256)
     buffer.write(
       ProtobufObject.envelopeStart(
         length: head.count + protobufLength, apiVersion: list.apiVersion, kind: list.kind))

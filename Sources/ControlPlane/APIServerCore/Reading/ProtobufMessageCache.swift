@@ -20,11 +20,11 @@ struct ProtobufMessageCache: Sendable {
     let revision: Int64
     /// The stored JSON. It is compared because a node's Lease changes without a new revision.
     let value: Bytes
-    let message: Bytes
+    var message: Bytes
 
-    /// The estimated memory use. The message's buffer is at least as large as the JSON, which
-    /// counts too because only this entry retains it after the object has changed.
-    var size: Int { value.count + max(value.count, message.count) + 200 }
+    /// The estimated memory use. The JSON counts too, because only this entry retains it after the
+    /// object has changed.
+    var size: Int { value.count + message.count + 200 }
   }
 
   private var entries: [Key: Entry] = [:]
@@ -46,8 +46,14 @@ struct ProtobufMessageCache: Sendable {
     guard let message = format.protobufMessage(of: state, as: kind, reusing: &recentValues) else {
       return nil
     }
-    let entry = Entry(revision: state.revision, value: state.value, message: message)
-    if size + entry.size <= Self.bytesMax { (entries[key], size) = (entry, size + entry.size) }
+    var entry = Entry(revision: state.revision, value: state.value, message: message)
+    if size + entry.size <= Self.bytesMax {
+      // The message's own buffer is as large as the JSON, which is up to twice as long.
+      var copy = ByteBuffer(capacity: message.count)
+      copy.write(message)
+      entry.message = copy.take()
+      (entries[key], size) = (entry, size + entry.size)
+    }
     return (message, false)
   }
 

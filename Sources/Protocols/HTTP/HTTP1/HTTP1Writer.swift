@@ -55,6 +55,8 @@ public enum HTTP1Writer {
   /// body.
   public static func writeChunk(_ bytes: Bytes, into buffer: inout ByteBuffer) {
     guard !bytes.isEmpty else { return }
+    // Otherwise the line break after a large chunk would copy it again.
+    buffer.reserve(bytes.count + 32)
     buffer.write(String(bytes.count, radix: 16))
     buffer.write("\r\n")
     buffer.write(bytes)
