@@ -14,6 +14,8 @@ public final class StoredObject: Sendable {
   /// The raw value that `json` was parsed from, or nil if no consumer needs it. A value under
   /// `/network/` is not JSON, and has only these bytes.
   public let value: Bytes?
+  /// The range of the metadata in the object's text, which an API server needs for each response.
+  public let cachedMetadataRange = LazyValue<Range<Int>?>()
   private let state: State
 
   private enum State: Sendable {

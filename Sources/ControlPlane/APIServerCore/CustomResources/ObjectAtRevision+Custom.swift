@@ -38,7 +38,7 @@ extension ObjectAtRevision {
     // An object that was written after its CRD already has the CRD's defaults, so its stored text
     // can be copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
-      hasVersionPrefix(as: custom), let metadata = StoredObjectJSON(value)?.metadata,
+      hasVersionPrefix(as: custom), let metadata = storedJSON?.metadata,
       metadata.count >= Self.uidBytes,
       value.dropFirst(metadata.upperBound - Self.uidBytes).hasPrefix(Self.uidStart)
     else { return JSONValue.object(json(as: custom)).sorted.write(into: &buffer) }

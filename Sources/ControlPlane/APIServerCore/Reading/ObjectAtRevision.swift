@@ -37,6 +37,13 @@ struct ObjectAtRevision: Sendable {
         key: StoreKey.object(key).bytes, modRevision: revision, value: value))
   }
 
+  /// The stored text, or nil if it cannot be copied into a response.
+  var storedJSON: StoredObjectJSON? {
+    guard let decoded else { return StoredObjectJSON(value) }
+    let metadata = decoded.cachedMetadataRange.value { StoredObjectJSON(value)?.metadata }
+    return metadata.flatMap { StoredObjectJSON(value, knownMetadata: $0) }
+  }
+
   /// Whether the stored value has the API version of `kind`, and so needs no conversion.
   func isStored(as kind: Kind) -> Bool {
     kind.isIdentical(to: key.kind) || kind.apiVersion == key.kind.apiVersion

@@ -119,7 +119,7 @@ extension ResponseFormat {
     into buffer: inout ByteBuffer
   ) {
     if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
-    let text = state.isStored(as: kind) ? StoredObjectJSON(state.value) : nil
+    let text = state.isStored(as: kind) ? state.storedJSON : nil
     switch form {
     case .full, .table:
       let kindToWrite =
@@ -142,7 +142,7 @@ extension ResponseFormat {
     _ state: ObjectAtRevision, _ text: StoredObjectJSON?, _ apiVersion: String,
     into buffer: inout ByteBuffer
   ) {
-    let text = text ?? StoredObjectJSON(state.value)
+    let text = text ?? state.storedJSON
     if let text {
       return text.writePartialMetadata(
         into: &buffer, apiVersion: apiVersion, revision: state.revision)

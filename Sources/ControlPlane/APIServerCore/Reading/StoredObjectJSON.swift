@@ -24,7 +24,8 @@ struct StoredObjectJSON {
   private let tail: Int
 
   /// Fails if the text cannot be copied, because it has no metadata or has its own resourceVersion.
-  init?(_ value: Bytes) {
+  /// `knownMetadata` is the `metadata` of an earlier result for this text, and saves scanning it.
+  init?(_ value: Bytes, knownMetadata: Range<Int>? = nil) {
     var scanner = StoredJSONScanner(text: value.array)
     guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
     var metadata: Range<Int>?
@@ -34,7 +35,9 @@ struct StoredObjectJSON {
       guard let name = scanner.consumeMemberName() else { return nil }
       switch name {
       case .metadata:
-        guard let range = scanner.consumeObjectWithoutResourceVersion() else { return nil }
+        guard let range = scanner.consumeObjectWithoutResourceVersion(known: knownMetadata) else {
+          return nil
+        }
         metadata = range
         found += 1
       case .apiVersion, .kind:
@@ -160,10 +163,12 @@ private struct StoredJSONScanner {
   }
 
   /// Consumes an object and returns the range between its braces, without surrounding whitespace.
-  mutating func consumeObjectWithoutResourceVersion() -> Range<Int>? {
+  mutating func consumeObjectWithoutResourceVersion(known: Range<Int>?) -> Range<Int>? {
     guard consumeByte(UInt8(ascii: "{")) else { return nil }
     let start = offset
+    if let known, known.lowerBound == start { offset = known.upperBound }
     var end = offset
+    skipSpace()
     while !isAt(UInt8(ascii: "}")) {
       guard let name = consumeMemberName() else { return nil }
       if case .resourceVersion = name { return nil }
