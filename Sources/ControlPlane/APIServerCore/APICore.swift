@@ -296,6 +296,9 @@ public struct APICore: Core, Sendable {
     abortStalledStreams()
     for next in cache.dueActions(now.instant) { perform(next) }
     startInternalRequests()
+    for id in lists.resumeDueLists(now: now.instant) {
+      sharing.enqueue(id, flows.flowIdentity(of: id))
+    }
     dispatchQueued()
     renewEventLease()
     emit(watchDispatcher.servePendingWatches(now, in: cache))
@@ -325,6 +328,7 @@ public struct APICore: Core, Sendable {
     updateEarliestDeadline(eventLease.nextDeadline)
     updateEarliestDeadline(deadlines.first?.at)
     updateEarliestDeadline(stalled.nextDue)
+    updateEarliestDeadline(lists.nextDue)
     updateEarliestDeadline(flows.nextDue)
     if !isStopping {
       updateEarliestDeadline(issuerKeys?.nextDue)

@@ -63,8 +63,13 @@ extension APICore {
       sharing.chargeCost(FairWorkScheduler.timeSliceCost, to: claim)
       return emit(effects)
     }
+    // A request needs several loop iterations, and the store may need this processor. So a list
+    // that takes seconds must not use every iteration while requests wait for the store.
+    if !purposes.isEmpty, lists.pauseIfLong(id, now: now.instant) { return }
     if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
-    guard let slice = lists.encodeNextBatch(id, &watchDispatcher.messages) else { return }
+    guard let slice = lists.encodeNextBatch(id, &watchDispatcher.messages, now: now.instant) else {
+      return
+    }
     if slice.hasMore { sharing.enqueue(id, claim) }
     sharing.chargeCost(slice.cost, to: claim)
     emit(slice.effects)

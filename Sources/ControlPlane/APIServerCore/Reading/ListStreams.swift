@@ -5,7 +5,14 @@ import Objects
 /// The list responses that are being streamed. `FairWorkScheduler` decides which gets the next
 /// slice.
 struct ListStreams: Sendable {
+  /// The number of slices after which a list counts as long.
+  static let longListSliceCount = 32
+  /// The minimum time between the slices of a long list while other requests wait for the store.
+  static let longListInterval = Duration.milliseconds(2)
+
   private var entries: [RequestID: StreamState] = [:]
+  /// The long lists that wait for the end of their interval.
+  private var paused: [(id: RequestID, until: Instant)] = []
 
   private struct StreamState: Sendable {
     var stream: ListStream
@@ -13,6 +20,9 @@ struct ListStreams: Sendable {
     /// Whether the list was skipped because its client was slow, and must queue for a time slice
     /// again.
     var wasSkipped = false
+    var sliceCount = 0
+    /// The end of the interval after the last slice. Nil until the list is long.
+    var intervalEnd: Instant?
   }
 
   struct EncodedBatch: Sendable {
@@ -42,16 +52,38 @@ struct ListStreams: Sendable {
     return entries[id]?.wasSkipped == true
   }
 
+  /// Pauses a long list if its last slice was too recent. Returns whether it did.
+  mutating func pauseIfLong(_ id: RequestID, now: Instant) -> Bool {
+    guard let until = entries[id]?.intervalEnd, now < until else { return false }
+    paused.append((id, until))
+    return true
+  }
+
+  /// The time at which the first pause ends.
+  var nextDue: Instant? { paused.lazy.map(\.until).min() }
+
+  /// Ends the pauses that are due. Returns the lists that must queue for a time slice again.
+  mutating func resumeDueLists(now: Instant) -> [RequestID] {
+    guard !paused.isEmpty else { return [] }
+    let due = paused.filter { $0.until <= now && contains($0.id) }.map(\.id)
+    paused.removeAll { $0.until <= now }
+    return due
+  }
+
   /// Encodes the list's next slice, unless its client has disconnected or is slow. A small list is
   /// sent as one response.
-  mutating func encodeNextBatch(_ id: RequestID, _ messages: inout ProtobufMessageCache)
-    -> EncodedBatch?
-  {
+  mutating func encodeNextBatch(
+    _ id: RequestID, _ messages: inout ProtobufMessageCache, now: Instant
+  ) -> EncodedBatch? {
     guard entries[id]?.isCongested == false, var entry = entries.removeValue(forKey: id) else {
       entries[id]?.wasSkipped = true
       return nil
     }
     let chunk = entry.stream.nextChunk(&messages)
+    entry.sliceCount += 1
+    if entry.sliceCount >= Self.longListSliceCount {
+      entry.intervalEnd = now + Self.longListInterval
+    }
     var slice = EncodedBatch(
       hasMore: !chunk.isLast, cost: max(1, chunk.cost, chunk.bytes.count >> 10))
     if chunk.isLast, !entry.stream.isHeadSent {
