@@ -21,7 +21,7 @@ struct AcceptClause: Equatable, Sendable {
 
   private static let fieldName: Bytes = "accept"
   /// The Accept headers that client-go and most other clients send, parsed once.
-  private static let commonHeaders: [(line: Bytes, clauses: [AcceptClause])] = [
+  static let commonHeaders: [(line: Bytes, clauses: [AcceptClause])] = [
     "application/json", "application/json, */*", "application/vnd.kubernetes.protobuf",
     "application/vnd.kubernetes.protobuf, */*",
     "application/vnd.kubernetes.protobuf,application/json",
