@@ -22,26 +22,41 @@ struct MessageTranscoder {
 
   private let text: [UInt8]
   private let bytes: Bytes
-  private let layouts = MessageLayout.kubernetes
   private var position = 0
   private var depth = 0
   private var output: ByteBuffer
   /// A stack of the members of all open objects.
   private var members: [EncodedMember] = []
   /// Holds an object's output while it is reordered.
-  private var unordered = ByteBuffer()
+  private var unordered: ByteBuffer
+  private var recent: RecentFieldValues?
+  private var unwrittenResourceVersion: String?
 
   /// Returns the message for an object that the JSON parser accepts, or nil if the caller must use
-  /// `MessageEncoder`.
-  static func message(for json: Bytes, typeIndex: Int) -> Bytes? {
+  /// `MessageEncoder`. A `resourceVersion` is added to the metadata, which must not have one.
+  static func message(
+    for json: Bytes, typeIndex: Int, resourceVersion: String? = nil,
+    reusing recent: inout RecentFieldValues?
+  ) -> Bytes? {
     var transcoder = MessageTranscoder(json.array)
-    guard (try? transcoder.writeFields(transcoder.layouts[typeIndex])) != nil else { return nil }
+    transcoder.unwrittenResourceVersion = resourceVersion
+    swap(&transcoder.recent, &recent)
+    defer { swap(&transcoder.recent, &recent) }
+    let layout = Schema.kubernetes.types[typeIndex].messageLayout
+    guard (try? transcoder.writeFields(layout)) != nil, transcoder.unwrittenResourceVersion == nil
+    else { return nil }
     return transcoder.output.take()
+  }
+
+  static func message(for json: Bytes, typeIndex: Int) -> Bytes? {
+    var recent: RecentFieldValues?
+    return message(for: json, typeIndex: typeIndex, reusing: &recent)
   }
 
   private init(_ text: [UInt8]) {
     (self.text, bytes) = (text, Bytes(text))
     output = ByteBuffer(capacity: text.count)
+    unordered = ByteBuffer(capacity: text.count)
     members.reserveCapacity(64)
   }
 
@@ -49,27 +64,59 @@ struct MessageTranscoder {
 
   private mutating func writeFields(_ layout: MessageLayout) throws(UnsupportedJSONError) {
     let (first, start) = (members.count, output.count)
-    var (previous, isInOrder) = (-1, true)
+    var isInOrder = true
+    if depth == 1, let index = layout.resourceVersionIndex,
+      let version = unwrittenResourceVersion.take()
+    {
+      output.write(string: version, field: layout.fields[index].number)
+      members.append(EncodedMember(fieldIndex: index, name: 0..<0, output: start..<output.count))
+    }
     var hasMore = try consumeOpening("{", "}")
     while hasMore {
       let name = try consumeMemberName()
-      if let index = layout.index(ofField: bytes[name]) {
+      if let index = layout.index(ofFieldNamed: name, in: text) {
         let (field, fieldStart) = (layout.fields[index], output.count)
-        if !consumeNull() { try writeField(field) }
-        members.append(
-          EncodedMember(fieldIndex: index, name: name, output: fieldStart..<output.count))
-        isInOrder = isInOrder && index > previous && field.parents.isEmpty
-        previous = index
+        if !consumeNull() { try reuseOrWriteField(field) }
+        let member = EncodedMember(fieldIndex: index, name: name, output: fieldStart..<output.count)
+        let isLast = try insertInFieldOrder(member, from: first)
+        isInOrder = isInOrder && isLast
       } else {
         _ = try consumeValue()
       }
       hasMore = try consumeSeparator(or: "}")
     }
-    if !isInOrder {
-      sortMembers(from: first) { $0.fieldIndex < $1.fieldIndex }
-      rewriteMembers(from: first, at: start, layout)
-    }
+    if !isInOrder || layout.hasInlinedFields { rewriteMembers(from: first, at: start, layout) }
     members.removeLast(members.count - first)
+  }
+
+  /// Inserts a member among those from `first` on, and returns whether it is the last of them.
+  /// Duplicates are rejected, so the number of the type's fields limits the work.
+  private mutating func insertInFieldOrder(_ member: EncodedMember, from first: Int)
+    throws(UnsupportedJSONError) -> Bool
+  {
+    var index = members.count
+    members.append(member)
+    while index > first, members[index - 1].fieldIndex >= member.fieldIndex {
+      if members[index - 1].fieldIndex == member.fieldIndex { throw UnsupportedJSONError() }
+      members.swapAt(index - 1, index)
+      index -= 1
+    }
+    return index == members.count - 1
+  }
+
+  private mutating func reuseOrWriteField(_ field: MessageLayout.Field)
+    throws(UnsupportedJSONError)
+  {
+    // The top-level members rarely repeat, and other scalars are cheaper to convert than to find.
+    guard recent != nil, depth > 0, isAt("{") || isAt("[") || field.isTime && isAt("\"") else {
+      return try writeField(field)
+    }
+    if let length = recent?.writeValue(of: field, matching: bytes, at: position, into: &output) {
+      return position += length
+    }
+    let (textStart, outputStart) = (position, output.count)
+    try writeField(field)
+    recent?.insert(bytes[textStart..<position], as: output.bytes.dropFirst(outputStart), of: field)
   }
 
   private mutating func writeField(_ field: MessageLayout.Field) throws(UnsupportedJSONError) {
@@ -106,30 +153,25 @@ struct MessageTranscoder {
       hasMore = try consumeSeparator(or: "}")
     }
     if !isInOrder {
-      sortMembers(from: first) { bytes[$0.name] < bytes[$1.name] }
+      // Sorting a slice in place would copy the stack.
+      let sorted = members[first...].sorted { bytes[$0.name] < bytes[$1.name] }
+      members.replaceSubrange(first..., with: sorted)
       rewriteMembers(from: first, at: start, nil)
     }
     members.removeLast(members.count - first)
-  }
-
-  private mutating func sortMembers(
-    from first: Int, by precedes: (EncodedMember, EncodedMember) -> Bool
-  ) {
-    // Sorting a slice in place would copy the stack.
-    members.replaceSubrange(first..., with: members[first...].sorted(by: precedes))
   }
 
   /// Writes the output from the offset `start` again, in the order of `members`, and wraps inlined
   /// fields in their messages. A map has no layout.
   private mutating func rewriteMembers(from first: Int, at start: Int, _ layout: MessageLayout?) {
     unordered.removeAll()
-    unordered.write(output.bytes.dropFirst(start))
+    unordered.write(start..<output.count, of: output)
     output.truncate(to: start)
-    let unordered = unordered.bytes
     var open: [(number: UInt32, start: Int)] = []
     for index in first..<members.count where !members[index].output.isEmpty {
       let member = members[index]
-      if let parents = layout?.fields[member.fieldIndex].parents, parents.count + open.count > 0 {
+      if let layout, layout.hasInlinedFields {
+        let parents = layout.fields[member.fieldIndex].parents
         while !parents.starts(with: open, by: { $0 == $1.number }) {
           output.endPrefixed(at: open.removeLast().start)
         }
@@ -137,7 +179,8 @@ struct MessageTranscoder {
           open.append((number, output.beginMessage(field: number)))
         }
       }
-      output.write(unordered[member.output.lowerBound - start..<member.output.upperBound - start])
+      output.write(
+        member.output.lowerBound - start..<member.output.upperBound - start, of: unordered)
     }
     while let message = open.popLast() { output.endPrefixed(at: message.start) }
   }
@@ -159,13 +202,15 @@ struct MessageTranscoder {
       }
     case .quantity:
       if let string = consumeUnescapedString() { return writeWrapped(string, field: number) }
+    case .time:
+      if let time = consumeTime() { return writeTime(time, field: number) }
     case .embeddedJSON:
       if let json = consumeValueInGoForm() { return writeWrapped(json, field: number) }
-    case .message(let typeIndex):
+    case .message(let type):
       guard depth < Self.depthMax else { throw UnsupportedJSONError() }
       let message = output.beginMessage(field: number)
       depth += 1
-      try writeFields(layouts[typeIndex])
+      try writeFields(type.messageLayout)
       depth -= 1
       return output.endPrefixed(at: message)
     case .other: break
@@ -180,6 +225,13 @@ struct MessageTranscoder {
     output.write(varint: UInt64(field << 3 | 2))
     output.write(varint: UInt64(1 + prefixedLength(content.count)))
     output.write(bytes: content, field: 1)
+  }
+
+  private mutating func writeTime(_ time: WallTime, field: UInt32) {
+    let message = output.beginMessage(field: field)
+    output.write(varint: UInt64(bitPattern: CustomJSONTypeCodec.unixSeconds(time)), field: 1)
+    output.write(varint: 0, field: 2)
+    output.endPrefixed(at: message)
   }
 
   private mutating func parseAndWriteValue(
@@ -240,6 +292,15 @@ struct MessageTranscoder {
     guard end < text.count, text[end] == UInt8(ascii: "\"") else { return nil }
     position = end + 1
     return bytes[start..<end]
+  }
+
+  private mutating func consumeTime() -> WallTime? {
+    let start = position
+    if let string = consumeUnescapedString(), let time = WallTime(rfc3339: string.text) {
+      return time
+    }
+    position = start
+    return nil
   }
 
   /// Consumes an integer of up to nine digits, which fits in every integer field.
