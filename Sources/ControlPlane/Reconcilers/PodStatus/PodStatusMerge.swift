@@ -54,40 +54,50 @@ struct PodStatusMerge {
     -> [Condition]
   {
     var conditions = current
+    var types = current.map(\.type)
     let reported = report.conditions
+    let reportedTypes = reported.map(\.type)
     for type in Self.nodeConditions {
-      guard var desired = reported[type] else {
-        if Self.transientConditions.contains(type) { conditions.remove(type) }
+      let index = types.firstIndex(of: type)
+      guard let reportedIndex = reportedTypes.firstIndex(of: type) else {
+        if index != nil, Self.transientConditions.contains(type) {
+          conditions.remove(type)
+          types.removeAll { $0 == type }
+        }
         continue
       }
-      let existing = conditions[type]
+      var desired = reported[reportedIndex]
+      let existing = index.map { conditions[$0] }
       desired.observedGeneration = existing?.observedGeneration ?? 0
       if type == "Ready" { applyReadinessGates(to: &desired, in: conditions) }
-      let isReadinessCondition = type == "Ready" || type == "ContainersReady"
-      if isNodeUnresponsive, isReadinessCondition, desired.status == "True" { continue }
-      var since = desired.lastTransitionTime
-      // A node reports when containers started and ended, but not when a probe's result changed.
-      if isReadinessCondition, existing != nil { since = nil }
-      // A new pod has been unready since its start time. StatefulSets use this to detect that it
-      // was never ready.
-      if isReadinessCondition, existing == nil, desired.status == "False",
-        self.report.pod?.isTerminal != true
-      {
-        since = report.startTime ?? pod.meta.creationTime
-      }
+      let isReadiness = type == "Ready" || type == "ContainersReady"
+      if isNodeUnresponsive, isReadiness, desired.status == "True" { continue }
       desired.lastTransitionTime = transitionTime(
-        from: existing, to: desired.status, reported: since)
-      conditions.replace(desired)
+        from: existing, to: desired, isReadiness: isReadiness)
+      if let index {
+        if !desired.isEquivalent(to: existing) { conditions[index] = desired }
+      } else {
+        conditions.append(desired)
+        types.append(type)
+      }
     }
     return conditions
   }
 
   /// Returns a condition's `lastTransitionTime`. A change uses the reported time if that is newer.
-  private func transitionTime(from existing: Condition?, to status: String, reported: WallTime?)
+  private func transitionTime(from existing: Condition?, to desired: Condition, isReadiness: Bool)
     -> WallTime
   {
     let last = existing?.lastTransitionTime
-    if let last, existing?.status == status { return last }
+    if let last, existing?.status == desired.status { return last }
+    // A node reports when containers started and ended, but not when a probe's result changed.
+    if isReadiness, existing != nil { return now }
+    // A new pod has been unready since its start time. StatefulSets use this to detect that it was
+    // never ready.
+    let wasNeverReady = isReadiness && desired.status == "False" && report.pod?.isTerminal != true
+    let reported =
+      wasNeverReady
+      ? CoreV1.Pod(report).status.startTime ?? pod.meta.creationTime : desired.lastTransitionTime
     guard let reported, reported > last ?? WallTime(milliseconds: .min) else { return now }
     return reported
   }

@@ -25,9 +25,10 @@ public struct PodStatusReconciler: Reconciler {
       guard key.kind == .pod, let pod = new, let node = pod.pod?.node, !node.isEmpty else {
         return []
       }
-      return [.key(.actualPod(node: node, uid: pod.meta.uid))]
+      return Self.existingReportKeys(node: node, uid: pod.meta.uid, in: view)
     case .actualPod: return new == nil ? [] : [.key(object.key)]
-    case .desiredPod(let node, let uid): return [.key(.actualPod(node: node, uid: uid))]
+    case .desiredPod(let node, let uid):
+      return Self.existingReportKeys(node: node, uid: uid, in: view)
     case .heartbeat(let node):
       // Heartbeat renewals cause no write, so this change means that the node has become
       // unresponsive or has recovered.
@@ -36,6 +37,14 @@ public struct PodStatusReconciler: Reconciler {
       }
     default: return []
     }
+  }
+
+  /// A report that does not exist yet is queued when it arrives.
+  private static func existingReportKeys(node: String, uid: String, in view: ClusterView)
+    -> [WorkKey]
+  {
+    let key = StoreKey.actualPod(node: node, uid: uid)
+    return view[key] == nil ? [] : [.key(key)]
   }
 
   public func reconcile(
@@ -73,13 +82,16 @@ public struct PodStatusReconciler: Reconciler {
     if isCurrent { merged.observedGeneration = pod.meta.generation }
     var updated = CoreV1.Pod(pod)
     updated.status = merged
-    guard !pod.isEquivalent(to: updated.json) else { return .nothing }
+    let changesPhase = merged.phase != CoreV1.Pod(pod).status.phase
+    guard changesPhase || !pod.isEquivalent(to: updated.json) else { return .nothing }
     // Set `observedGeneration` only together with another change, because during an upgrade an
     // older replica removes it.
-    for index in merged.conditions.indices
-    where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
-      merged.conditions[index].observedGeneration = merged.observedGeneration
+    var conditions = merged.conditions
+    for index in conditions.indices
+    where PodStatusMerge.nodeConditions.contains(conditions[index].type) {
+      conditions[index].observedGeneration = merged.observedGeneration
     }
+    merged.conditions = conditions
     let (status, event) = PodFailureEvents(pod: pod, status: merged).nextWrite
     updated.status = status
     let guards: [StepPrecondition] = [
