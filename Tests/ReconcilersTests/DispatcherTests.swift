@@ -132,6 +132,31 @@ import Testing
     #expect(scenario.view[desiredKey]?.modRevision == first.modRevision)
   }
 
+  @Test(arguments: 0..<4) func `a pod change that queues no key needs no write`(seed: Int) throws {
+    var random = PRNG(seed: UInt64(seed))
+    var scenario = NodeScenario([dispatcher])
+    var pod = podObject("p", node: "n1")
+    let owner = OwnerReference(apiVersion: "batch/v1", kind: "Job", name: "sum", uid: "uid-sum")
+    let changes: [(path: [String], values: [JSONValue])] = [
+      (["status", "phase"], ["Pending", "Running"]),
+      (["metadata", "finalizers"], [[], ["example.com/hold"]]),
+      (["metadata", "labels", "a"], ["1", "2"]),
+      (["metadata", "annotations", "a"], ["1", "2"]),
+      (["metadata", "ownerReferences"], [[], [owner.view.value]]),
+      (["spec", "activeDeadlineSeconds"], [10, 20]),
+    ]
+    for _ in 0..<40 {
+      let change = changes[random.randomBelow(changes.count)]
+      pod = pod.setting(change.path, change.values[random.randomBelow(2)])
+      scenario.put(pod)
+      scenario.runUntilIdle()
+      #expect(scenario.plan(dispatcher, .key(desiredKey)) == .nothing)
+    }
+    let old = try #require(scenario.pod("p"))
+    let new = StoredObject.of(pod.setting(["status", "phase"], "Succeeded"))
+    #expect(dispatcher.affectedKeys(old: old, new: new, in: scenario.view).isEmpty)
+  }
+
   @Test func `a deletion is dispatched to the node with its grace period`() throws {
     var scenario = NodeScenario([dispatcher])
     scenario.put(podObject("p", node: "n1"))

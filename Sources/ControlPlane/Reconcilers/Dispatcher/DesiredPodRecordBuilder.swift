@@ -88,7 +88,7 @@ struct DesiredPodRecordBuilder {
     return sent
   }
 
-  /// The namespace needs no guard: a stale value is corrected at the pod's next change.
+  /// The namespace needs no guard: a stale value is corrected at the next write.
   private func originField(previous: JSONValue?) -> JSONValue {
     var origin = previous?.object ?? JSONObject()
     if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
@@ -130,16 +130,16 @@ struct DesiredPodRecordBuilder {
   // MARK: - Services
 
   private func serviceLinksField(previous: JSONObject?) -> JSONValue? {
-    let canExpand = view[.actualNode(node.name)].map(Self.agentExpandsServiceLinks) == true
+    var canExpand: Bool { view[.actualNode(node.name)].map(Self.agentExpandsServiceLinks) == true }
     // Keep the previous value, unless it has a wildcard and the node's agent was downgraded to a
     // version that cannot expand it.
-    if let previous, canExpand || previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
+    if let previous, previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil || canExpand {
       return previous[ServiceLinks.member]
     }
     var links = JSONObject()
     var all = view[ObjectKey(.service, namespace: "default", name: "kubernetes")].map { [$0] } ?? []
     if source.spec.enableServiceLinks ?? true {
-      if canExpand, view.count(of: .service, in: pod.meta.namespace) > ServiceLinks.listedMax {
+      if view.count(of: .service, in: pod.meta.namespace) > ServiceLinks.listedMax, canExpand {
         links[ServiceLinks.wildcard] = true
       } else {
         all += view.objects(.service, in: pod.meta.namespace)

@@ -32,6 +32,7 @@ public struct PodDispatcher: Reconciler {
     var keys: [StoreKey] = []
     switch object.key {
     case .object(let key) where key.kind == .pod:
+      if let old, let new, Self.keepsDesiredPod(from: old, to: new, in: view) { break }
       keys = [old, new].compactMap { $0.flatMap(Self.desiredPodKey) }
       if keys.count == 2, keys[0] == keys[1] { keys.removeLast() }
     case .object(let key) where new == nil: keys = Self.grantKeys(ofDeleted: key, in: view)
@@ -50,6 +51,21 @@ public struct PodDispatcher: Reconciler {
     default: break
     }
     return keys.map(WorkKey.key)
+  }
+
+  /// Returns whether a change of a dispatched pod, usually of its status, leaves its desired pod as
+  /// it is. The status matters only for claims and for the reason of a deletion.
+  private static func keepsDesiredPod(
+    from old: StoredObject, to new: StoredObject, in view: ClusterView
+  ) -> Bool {
+    let (before, after) = (old.meta, new.meta)
+    guard let node = new.pod?.node, node == old.pod?.node, before.uid == after.uid,
+      !before.isBeingDeleted, !after.isBeingDeleted,
+      view[.desiredPod(node: node, uid: after.uid)] != nil
+    else { return false }
+    return before.labels == after.labels && before.annotations == after.annotations
+      && before.owners == after.owners && !old.hasClaims && !new.hasClaims
+      && CoreV1.Pod(old).spec == CoreV1.Pod(new).spec
   }
 
   private static func desiredPodKey(of pod: StoredObject) -> StoreKey? {
