@@ -19,8 +19,8 @@ struct NodeReadGrants {
   /// transactions.
   private static let perStepMax = 60
 
-  func missingGrantIntents(for pod: JSONObject, uid: String) -> [WriteIntent] {
-    let missing = Self.referencedSourceKeys(of: pod).filter { !isGranted($0, to: uid) }
+  func missingGrantIntents(for pod: StoredObject, uid: String) -> [WriteIntent] {
+    let missing = Self.referencedSourceKeys(of: pod.pod).filter { !isGranted($0, to: uid) }
     return missing.prefix(Self.perStepMax).map {
       grantIntent($0, to: grantedPodUIDs(by: $0).union([uid]))
     }
@@ -29,7 +29,7 @@ struct NodeReadGrants {
   /// Returns the grants to reconcile after a desired pod was added, changed or deleted.
   func grantKeys(ofDesired pod: StoredObject, uid: String) -> [StoreKey] {
     let isDeleted = view[pod.key] == nil
-    return Self.referencedSourceKeys(of: pod.json).filter { isDeleted || !isGranted($0, to: uid) }
+    return Self.referencedSourceKeys(of: pod.pod).filter { isDeleted || !isGranted($0, to: uid) }
       .map(grantKey)
   }
 
@@ -46,7 +46,7 @@ struct NodeReadGrants {
       view.entries(ofNode: node).compactMap { entry -> String? in
         guard case .desiredPod(_, let uid) = entry.key, entry.meta.namespace == source.namespace
         else { return nil }
-        return before.contains(uid) || Self.referencedSourceKeys(of: entry.json).contains(source)
+        return before.contains(uid) || Self.referencedSourceKeys(of: entry.pod).contains(source)
           ? uid : nil
       })
     // A grant that an administrator created lists no pods, so it counts as up to date and is
@@ -59,9 +59,8 @@ struct NodeReadGrants {
   }
 
   /// A pod with too many sources gets no grants. Its node rejects it and reports the limit.
-  private static func referencedSourceKeys(of json: JSONObject) -> [ObjectKey] {
-    let pod = CoreV1.Pod(json)
-    let keys = PodConfigSources.allSourceKeys(of: pod.spec, in: pod.metadata.namespace)
+  private static func referencedSourceKeys(of pod: PodSummary?) -> [ObjectKey] {
+    let keys = pod?.configSources ?? []
     return keys.count <= PodConfigSources.countMax ? keys : []
   }
 

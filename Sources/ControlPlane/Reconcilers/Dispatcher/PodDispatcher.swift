@@ -133,8 +133,7 @@ public struct PodDispatcher: Reconciler {
       let desired = DesiredPodRecordBuilder(pod, on: node, previous: previous, in: view)
       // A value that an earlier version encoded differently is not rewritten.
       if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
-      let grants = NodeReadGrants(node: node, view: view).missingGrantIntents(
-        for: desired.value, uid: uid)
+      let grants = NodeReadGrants(node: node, view: view).missingGrantIntents(for: pod, uid: uid)
       return ReconcilePlan([
         WriteStep(
           grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.preconditions)
