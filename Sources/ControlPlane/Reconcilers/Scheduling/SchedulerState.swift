@@ -15,6 +15,8 @@ struct SchedulerState: ClusterViewIndex {
   /// The pods for which the last plan reserved capacity. Another pod may have been unschedulable
   /// only because of these reservations.
   private var assumedPods: [StoreKey: (resident: AssignedPod, node: String)] = [:]
+  /// The pod that was added last. The replicas of a workload usually arrive together.
+  private var lastAddedPod: PodSummary?
   private(set) var attempts = 0
 
   /// The limit of placements per plan, so that new pods do not wait for a long backlog.
@@ -32,6 +34,10 @@ struct SchedulerState: ClusterViewIndex {
   }
 
   mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
+    if let pod = new?.pod, !pod.isTerminal {
+      if let similar = old?.pod ?? lastAddedPod { pod.shareConstraints(with: similar) }
+      if old == nil { lastAddedPod = pod }
+    }
     snapshot.update(old: old, new: new, in: view)
     if queue.hasUnschedulable { changes.record(old: old, new: new) }
     provisioning.update(old: old, new: new)
