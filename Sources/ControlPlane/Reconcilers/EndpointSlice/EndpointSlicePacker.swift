@@ -77,16 +77,21 @@ struct EndpointSlicePacker {
 
   /// Identifies an endpoint. Host-network pods share an address, and a manually created endpoint
   /// may have no pod.
-  private static func identity(of endpoint: Endpoint) -> [String?] {
-    [endpoint.targetRef?.uid, endpoint.addresses.first]
+  private struct Identity: Hashable {
+    let podUID: String?
+    let address: String?
+
+    init(of endpoint: Endpoint) {
+      (podUID, address) = (endpoint.targetRef?.uid, endpoint.addresses.first)
+    }
   }
 
   /// Returns each slice with only its still desired endpoints, in their updated form.
   private func makeSliceUpdates(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceUpdate] {
-    var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
+    var unplaced = Dictionary(desired.map { (Identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
       let current = DiscoveryV1.EndpointSlice(slice).endpoints
-      let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
+      let retained = current.compactMap { unplaced.removeValue(forKey: Identity(of: $0)) }
       return SliceUpdate(old: slice, endpoints: retained, isChanged: retained != current)
     }
   }
@@ -96,8 +101,8 @@ struct EndpointSlicePacker {
   private func addMissingEndpoints(_ updates: inout [SliceUpdate], with desired: [Endpoint])
     -> [[Endpoint]]
   {
-    let placed = Set(updates.flatMap { $0.endpoints.map(Self.identity) })
-    var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
+    let placed = Set(updates.flatMap { $0.endpoints.map(Identity.init) })
+    var rest = desired.filter { !placed.contains(Identity(of: $0)) }[...]
     for index in updates.indices where updates[index].isChanged && !rest.isEmpty {
       let capacity = max(Self.endpointsMax - updates[index].endpoints.count, 0)
       updates[index].endpoints += rest.prefix(capacity)
@@ -126,9 +131,10 @@ struct EndpointSlicePacker {
 
   private func updateStep(_ update: SliceUpdate) -> WriteStep? {
     var slice = DiscoveryV1.EndpointSlice(update.old)
+    let changesCount = update.isChanged && update.endpoints.count != slice.endpoints.count
     if update.isChanged { slice.endpoints = update.endpoints }
     let json = addingMetadata(slice)
-    guard !update.old.isEquivalent(to: json) else { return nil }
+    guard changesCount || !update.old.isEquivalent(to: json) else { return nil }
     return WriteStep([.update(from: update.old, to: json)], guards: [.exists(owner.object)])
   }
 

@@ -70,14 +70,15 @@ public struct EndpointSliceReconciler: Reconciler {
       object: service, key: pods.key, labels: pods.endpointLabels([]), manager: Self.manager,
       groups: pods.trafficGroupsByPodUID(in: view))
     var steps: [WriteStep] = []
-    for family in pods.families {
+    let (families, backends) = (pods.families, pods.backends(in: view))
+    for family in families {
       let packer = EndpointSlicePacker(
         owner: owner, family: family,
         slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family },
-        desired: Self.desiredEndpoints(pods, family, in: view))
+        desired: Self.desiredEndpoints(backends, of: pods, family, in: view))
       steps += packer.sliceWriteSteps(random: &context.random)
     }
-    for slice in own where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
+    for slice in own where !families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
       steps.append(WriteStep([.delete(slice)]))
     }
     return ReconcilePlan(steps)
@@ -91,13 +92,13 @@ public struct EndpointSliceReconciler: Reconciler {
   }
 
   private static func desiredEndpoints(
-    _ pods: ServicePods, _ family: String, in view: ClusterView
+    _ backends: [ServicePods.Backend], of pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
     var desiredEndpoints: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
-    for pod in pods.backingPods(in: view) {
-      guard let address = ServicePods.address(of: pod, family) else { continue }
-      desiredEndpoints[EndpointPorts(pods.resolvePorts(on: pod)), default: []]
-        .append(makeEndpoint(pod, address, pods, in: view))
+    for backend in backends {
+      guard let address = backend.address(of: family) else { continue }
+      desiredEndpoints[backend.ports, default: []]
+        .append(makeEndpoint(backend.pod, address, pods, in: view))
     }
     return desiredEndpoints
   }

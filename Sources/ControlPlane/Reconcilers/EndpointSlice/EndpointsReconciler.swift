@@ -74,16 +74,14 @@ public struct EndpointsReconciler: Reconciler {
   ) -> (subsets: [CoreV1.EndpointSubset], isCut: Bool) {
     var groups: [EndpointPorts: AddressesByReadiness] = [:]
     var count = 0
-    let all = pods.backingPods(in: view).filter {
-      pods.publishesNotReady || !$0.meta.isBeingDeleted
-    }
-    for pod in all where count < addressesMax {
-      guard let family = pods.families.first, let address = ServicePods.address(of: pod, family)
-      else { continue }
+    let (family, publishesNotReady) = (pods.families.first, pods.publishesNotReady)
+    let all = pods.backends(in: view).filter { publishesNotReady || !$0.pod.meta.isBeingDeleted }
+    for backend in all where count < addressesMax {
+      guard let family, let address = backend.address(of: family) else { continue }
       count += 1
-      let isReady = pods.publishesNotReady || pod.pod?.isReady == true
+      let (pod, ports) = (backend.pod, backend.ports)
+      let isReady = publishesNotReady || pod.pod?.isReady == true
       let entry = Self.makeEndpointAddress(pod, address, hostname: pods.hostname(of: pod))
-      let ports = EndpointPorts(pods.resolvePorts(on: pod))
       if isReady {
         groups[ports, default: AddressesByReadiness()].ready.append(entry)
       } else {

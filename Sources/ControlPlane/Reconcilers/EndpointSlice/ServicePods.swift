@@ -34,19 +34,44 @@ struct ServicePods {
   /// The Service's IP families, by default IPv4.
   var families: [String] { spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies }
 
-  /// Returns the selected pods that have an IP address and are not terminal, sorted by name.
-  func backingPods(in view: ClusterView) -> [StoredObject] {
-    view.objects(.pod, in: key.namespace, matching: selector).filter {
-      $0.pod?.isTerminal == false && !Self.addresses(of: $0).isEmpty
+  /// A selected pod that has an IP address and is not terminal.
+  struct Backend {
+    let pod: StoredObject
+    let addresses: [String]
+    let ports: EndpointPorts
+
+    func address(of family: String) -> String? {
+      addresses.first { ServicePods.family(of: $0) == family }
     }
+  }
+
+  /// Returns the Service's backends, sorted by name.
+  func backends(in view: ClusterView) -> [Backend] {
+    var backends: [Backend] = []
+    for pod in view.objects(.pod, in: key.namespace, matching: selector)
+    where pod.pod?.isTerminal == false {
+      let addresses = Self.addresses(of: pod)
+      guard !addresses.isEmpty else { continue }
+      // The replicas of a workload are adjacent, and have the same ports.
+      let replica = backends.last.flatMap { Self.haveSameContainers($0.pod, pod) ? $0 : nil }
+      let ports = replica?.ports ?? EndpointPorts(resolvePorts(on: pod))
+      backends.append(Backend(pod: pod, addresses: addresses, ports: ports))
+    }
+    return backends
+  }
+
+  private static func haveSameContainers(_ one: StoredObject, _ other: StoredObject) -> Bool {
+    let (left, right) = (CoreV1.Pod(one).spec.json, CoreV1.Pod(other).spec.json)
+    return left["containers"] == right["containers"]
+      && left["initContainers"] == right["initContainers"]
   }
 
   /// Returns each pod's value of the label that the Service's `TrafficWeights` refer to, by uid.
   func trafficGroupsByPodUID(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
-    return backingPods(in: view).reduce(into: [:]) {
-      $0[$1.meta.uid] = $1.meta.labels[weights.label]
+    return backends(in: view).reduce(into: [:]) {
+      $0[$1.pod.meta.uid] = $1.pod.meta.labels[weights.label]
     }
   }
 
@@ -63,11 +88,7 @@ struct ServicePods {
     }
   }
 
-  static func address(of pod: StoredObject, _ family: String) -> String? {
-    addresses(of: pod).first { Self.family(of: $0) == family }
-  }
-
-  static func family(of address: String) -> String { address.contains(":") ? "IPv6" : "IPv4" }
+  static func family(of address: String) -> String { address.contains(byte: ":") ? "IPv6" : "IPv4" }
 
   /// Returns a pod's hostname if its `subdomain` is the name of this Service.
   func hostname(of pod: StoredObject) -> String? {
@@ -78,7 +99,7 @@ struct ServicePods {
   /// Resolves the Service's target ports on a pod. Named ports that the pod does not have are
   /// omitted (endpoint-slice-controller FindPort).
   func resolvePorts(on pod: StoredObject) -> [EndpointPort] {
-    var named: [[String]: Int64]?
+    var named: [PortName: Int64]?
     return spec.ports.compactMap { port in
       let transport = port.protocol.isEmpty ? "TCP" : port.protocol
       let number: Int64?
@@ -86,7 +107,7 @@ struct ServicePods {
       case .int(let value) where value != 0: number = Int64(value)
       case .string(let name):
         named = named ?? Self.namedPorts(of: pod)
-        number = named?[[name, transport]]
+        number = named?[PortName(name: name, transport: transport)]
       case .int, nil: number = port.port == 0 ? nil : port.port
       }
       return number.map {
@@ -96,13 +117,19 @@ struct ServicePods {
     }
   }
 
+  private struct PortName: Hashable {
+    let name: String
+    let transport: String
+  }
+
   /// A pod's port numbers by name and protocol. The first port with a name wins.
-  private static func namedPorts(of pod: StoredObject) -> [[String]: Int64] {
+  private static func namedPorts(of pod: StoredObject) -> [PortName: Int64] {
     let spec = CoreV1.Pod(pod).spec
-    var numbers: [[String]: Int64] = [:]
+    var numbers: [PortName: Int64] = [:]
     for port in (spec.containers + spec.sidecars).flatMap(\.ports).reversed()
     where !port.name.isEmpty {
-      numbers[[port.name, port.protocol.isEmpty ? "TCP" : port.protocol]] = port.containerPort
+      let transport = port.protocol.isEmpty ? "TCP" : port.protocol
+      numbers[PortName(name: port.name, transport: transport)] = port.containerPort
     }
     return numbers
   }
