@@ -49,7 +49,11 @@ public struct DeploymentReconciler: WorkloadController {
       controller.kind == Kind.replicaSet.name, Self.podState(old) != Self.podState(new)
     else { return [] }
     if let set = view.controller(of: pod, .replicaSet) {
-      return view.controller(of: set, .deployment).map { [$0] } ?? []
+      guard let deployment = view.controller(of: set, .deployment) else { return [] }
+      // Without a second ReplicaSet, active pods matter only through the status of their set.
+      let isOnlySet =
+        !set.meta.isBeingDeleted && view.dependents(of: deployment.meta.uid).count == 1
+      return isOnlySet && new?.isActivePod == true ? [] : [deployment]
     }
     // A pod whose ReplicaSet is deleted counts against the surge limit until it is deleted too.
     return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []

@@ -27,13 +27,16 @@ struct DeploymentRollout {
     self.spec = spec
     self.view = view
     self.now = now
-    self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
+    let sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
+    self.sets = sets
     copies = ImmutableConfigCopy.ownedCopies(of: deployment, in: view)
     // A Deployment that was written directly to the store lacks the defaults that its ReplicaSet
     // has. Without the second search, every plan would create another ReplicaSet.
     newSetIndex =
-      self.sets.firstIndex(withTemplate: spec.template)
-      ?? self.sets.firstIndex(withTemplate: TemplateHash.withDefaults(spec.template))
+      sets.isEmpty
+      ? nil
+      : sets.firstIndex(withTemplate: spec.template)
+        ?? sets.firstIndex(withTemplate: TemplateHash.withDefaults(spec.template))
   }
 
   var newSet: OwnedReplicaSet? { newSetIndex.map { sets[$0] } }

@@ -84,8 +84,8 @@ enum TemplateHash {
         !member.value.isNull && member.value.array?.isEmpty != true
       }
       .map { JSONObject.Member(name: $0.name, value: sortingFields($0.value)) }
-      .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-      return .object(JSONObject(members))
+      .sorted { $0.name.compareBytes(to: $1.name) < 0 }
+      return .object(JSONObject(distinct: members))
     case .array(let elements): return .array(elements.map(sortingFields))
     case .null, .bool, .number, .string: return value
     }
