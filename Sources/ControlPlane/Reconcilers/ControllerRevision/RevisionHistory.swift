@@ -6,16 +6,22 @@ import ReconcilerKit
 /// The ControllerRevisions of a StatefulSet or DaemonSet.
 struct RevisionHistory {
   private let set: StoredObject
-  /// The set's current template, with its fields sorted as in revisions.
+  /// The set's current template.
   private let template: CoreV1.PodTemplateSpec
   /// Sorted from oldest to newest.
   private let revisions: [ControllerRevision]
+  /// The newest revision, if it has the set's current template.
+  let updateRevision: ControllerRevision?
 
   init(of set: StoredObject, revisions: [StoredObject]) {
     self.set = set
-    template = .init(value: AnyKind.Workload(set).spec.template.value.sorted)
-    self.revisions = revisions.map { ControllerRevision($0, of: set) }.sorted {
+    let template = AnyKind.Workload(set).spec.template
+    let sorted = revisions.map { ControllerRevision($0, of: set) }.sorted {
       ($0.number, $0.object.createRevision) < ($1.number, $1.object.createRevision)
+    }
+    (self.template, self.revisions) = (template, sorted)
+    updateRevision = sorted.last.flatMap {
+      TemplateHash.equalIgnoringHash($0.template, template) ? $0 : nil
     }
   }
 
@@ -26,13 +32,10 @@ struct RevisionHistory {
     revisions.last { $0.object.meta.annotations[InitialControllerRevision.annotation] != nil }
   }
 
-  /// The newest revision, if it has the set's current template.
-  var updateRevision: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
-
   /// Returns the revision labels whose pods need no update. Users can create revisions too, so
   /// several may have the current template.
   func upToDateRevisionLabels(among labels: Set<String>) -> Set<String> {
-    labels.filter { self[$0].map(isUpToDate) == true }
+    labels.filter { $0 == updateRevision?.label || self[$0].map(isUpToDate) == true }
   }
 
   private func isUpToDate(_ revision: ControllerRevision) -> Bool {
@@ -57,7 +60,8 @@ struct RevisionHistory {
       updated.status.collisionCount = collisions + 1
       return WriteStep([.updateStatus(from: set, to: updated.json)], guards: [.unchanged(other)])
     }
-    let revision = ControllerRevision.makeRevision(template, of: set, hash: hash, number: number)
+    let sorted = CoreV1.PodTemplateSpec(value: template.value.sorted)
+    let revision = ControllerRevision.makeRevision(sorted, of: set, hash: hash, number: number)
     return WriteStep([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
   }
 

@@ -82,7 +82,7 @@ extension JobProgress {
     }
     let control = PodControl(of: job)
     let missing = min(desiredActiveCount - unfinished.count, PodControl.burst)
-    let count = min(missing, control.creationsMax)
+    let count = control.limitedCreationCount(missing)
     guard let indexCount = spec.indexCount else {
       let newPods = (0..<count).map { _ in spec.makePod(of: job, random: &context.random) }
       return (newPods.map { control.createStep($0) }, nil)

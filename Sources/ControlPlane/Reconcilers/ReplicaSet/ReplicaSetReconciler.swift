@@ -65,7 +65,7 @@ public struct ReplicaSetReconciler: WorkloadController {
         control.deleteStep($0)
       }
     } else if missing > 0 {
-      for _ in 0..<min(missing, control.creationsMax) {
+      for _ in 0..<control.limitedCreationCount(missing) {
         let name = ObjectNameGenerator.generateName("\(set.meta.name)-", &context.random)
         steps.append(control.createStep(spec.template.makePod(named: name, of: set)))
       }

@@ -63,14 +63,15 @@ public struct RootCertificatePublisher: Reconciler {
     else { return .nothing }
     let key = ObjectKey(.configMap, namespace: namespace, name: Self.configMapName)
     let old = view[key]
-    var map = CoreV1.ConfigMap(old?.json ?? key.emptyObject)
+    let stored = old?.json
+    var map = CoreV1.ConfigMap(stored ?? key.emptyObject)
     map.data = StringMap(["ca.crt": certificates])
     if (old?.meta.annotations[Self.descriptionAnnotation] ?? "").isEmpty {
       map.metadata.annotations[Self.descriptionAnnotation] = Self.descriptionText
     }
     let object = map.json
     guard let old else { return .singleWrite(.create(.configMap, object)) }
-    guard object != old.json, !old.meta.isBeingDeleted else { return .nothing }
+    guard object != stored, !old.meta.isBeingDeleted else { return .nothing }
     return .singleWrite(.update(from: old, to: object))
   }
 }

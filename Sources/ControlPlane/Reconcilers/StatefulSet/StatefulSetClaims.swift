@@ -40,7 +40,8 @@ struct StatefulSetClaims {
   func createSteps(for identity: StatefulPodIdentity) -> [WriteStep] {
     let missing = templates.filter { existingClaim(from: $0, of: identity) == nil }
     guard !missing.isEmpty else { return [] }
-    return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
+    let count = PodControl(of: statefulSet).limitedCreationCount(missing.count)
+    return missing.prefix(count).map { template in
       let name = identity.claimName(for: template)
       var claim = CoreV1.PersistentVolumeClaim(
         template.json.without("apiVersion", "kind", "status"))

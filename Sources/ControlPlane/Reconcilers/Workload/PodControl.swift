@@ -19,6 +19,10 @@ struct PodControl {
     min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: AnyKind.Workload(owner).spec.value).bytes)
   }
 
+  /// Limits a number of creations to `creationsMax`. One is always allowed, which avoids measuring
+  /// the templates.
+  func limitedCreationCount(_ count: Int) -> Int { count <= 1 ? count : min(count, creationsMax) }
+
   init(of owner: StoredObject) { self.owner = owner }
 
   /// Returns whether pods should be created: not if the owner or its namespace is being deleted. A
