@@ -45,7 +45,7 @@ public struct DrainReconciler: Reconciler {
     case .actualProxy:
       // The keys in `/network/drains/` sort before all other keys under `/network/`.
       let drains = view.objects(in: .network).prefix {
-        $0.key.bytes.hasPrefix(EndpointDrainKey.prefix)
+        $0.keyBytes.hasPrefix(EndpointDrainKey.prefix)
       }
       return drains.map { .key($0.key) }
     default: return []

@@ -53,8 +53,11 @@ public struct GarbageCollector: Reconciler {
       keys += view.orphans(of: kind).map { .key($0.key) }
     }
     // Queue the object's owners, which may be waiting for it.
-    for uid in Self.ownerUIDs(old, new) {
-      guard let owner = view.object(uid: uid), Self.awaitsDependents(owner) else { continue }
+    let (before, after) = (old?.meta.owners ?? [], new?.meta.owners ?? [])
+    for reference in before == after ? after : before + after {
+      guard let owner = view.object(uid: reference.uid), Self.awaitsDependents(owner) else {
+        continue
+      }
       let key = WorkKey.key(owner.key)
       if !keys.contains(key) { keys.append(key) }
     }
@@ -66,12 +69,6 @@ public struct GarbageCollector: Reconciler {
     return old.meta.owners != new.meta.owners || old.meta.uid != new.meta.uid
       || old.meta.isBeingDeleted != new.meta.isBeingDeleted
       || old.meta.finalizers != new.meta.finalizers
-  }
-
-  private static func ownerUIDs(_ old: StoredObject?, _ new: StoredObject?) -> [String] {
-    var seen: Set<String> = []
-    let owners = (old?.meta.owners ?? []) + (new?.meta.owners ?? [])
-    return owners.map(\.uid).filter { seen.insert($0).inserted }
   }
 
   private static func awaitsDependents(_ owner: StoredObject) -> Bool {

@@ -48,13 +48,17 @@ extension WorkloadController {
     if key.kind == kind { return [.object(key)] }
     var affected: [StoredObject] = []
     if owns.contains(key.kind) {
-      affected = [old, new].compactMap { $0.flatMap { view.controller(of: $0, kind) } }
+      let before = old.flatMap { view.controller(of: $0, kind) }
+      let after = new.flatMap { view.controller(of: $0, kind) }
+      if let before, before !== after { affected.append(before) }
+      if let after { affected.append(after) }
       if let new, needsAdoptionCheck(new, after: old) {
         affected += owners(selecting: new, in: view)
       }
     } else if watches.contains(key.kind) {
       affected = owners(watching: old, new, in: view)
     }
+    guard affected.count > 1 else { return affected.map { .key($0.key) } }
     var seen: Set<StoreKey> = []
     return affected.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
   }
