@@ -50,7 +50,8 @@ import Testing
     text: String, plural: String, counts: Bool
   ) {
     let digests = ["1", "2"].map {
-      ObjectContentHashes.contentHash(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
+      ObjectContentHashes.Text(
+        ObjectTextSections(Bytes(text.replacing("@", with: $0))), in: Bytes(plural))
     }
     #expect((digests[0] != digests[1]) == counts)
   }

@@ -66,31 +66,48 @@ extension HistoryLog {
     guard change.operation != .remove else { return try append(change) }
     var digest: ObjectContentHashes?
     if change.operation == .update {
-      let text = ObjectContentHashes.contentHash(of: value, in: collection)
-      let cached = known.flatMap { index[digestOf: $0] }
+      let sections = ObjectTextSections(value)
+      let text = ObjectContentHashes.Text(sections, in: collection)
       // Do not skip an undo's write that changes only the field managers, because a later undo
       // needs them.
       let isByUndo = UndoClientName.parse(WriteOrigin(decoding: change.origin).client) != nil
-      if cached?.text == text, !isByUndo { return }
-      let object = HistoryContentFilter.object(in: value)
-      digest = ObjectContentHashes(text: text, object, in: collection)
+      if known.flatMap({ index[digestOf: $0] })?.text == text, !isByUndo { return }
+      var hashes = ObjectContentHashes(text: text, sections, in: collection)
       if let known {
-        let before =
-          if let cached { cached } else {
-            ObjectContentHashes(
-              text: 0, HistoryContentFilter.object(in: try self.readValue(known)), in: collection)
-          }
-        if before.content == digest?.content {
+        let before = try self.hashes(of: known, toCompareWith: text, in: collection)
+        hashes.desiredState =
+          before.text.desiredState == text.desiredState
+          ? before.desiredState : ObjectContentHashes.desiredStateHash(of: sections)
+        if before.desiredState == hashes.desiredState, before.isFinished == hashes.isFinished {
           guard known.operation.leavesActive,
-            isByUndo || before.recordedStatus != digest?.recordedStatus
-          else { return index[digestOf: known] = digest }
+            isByUndo || before.recordedStatus != hashes.recordedStatus
+          else { return index[digestOf: known] = hashes }
           (change.isObserved, change.origin) = (true, HistoryRecord.statusOrigin.encoded)
         }
       }
-      if object["metadata"]?["deletionTimestamp"]?.string != nil { change.operation = .terminate }
+      if hashes.isBeingDeleted { change.operation = .terminate }
+      digest = hashes
     }
     change.body = key.seal(value, context: change.key)
     try append(change, digest: digest)
+  }
+
+  /// Returns the hashes of an object's last version. They include `desiredState` if its text
+  /// differs from that of the new version.
+  private func hashes(
+    of known: Entry, toCompareWith new: ObjectContentHashes.Text, in collection: Bytes
+  ) throws(HistoryError) -> ObjectContentHashes {
+    let cached = index[digestOf: known]
+    if let cached, cached.desiredState != nil || cached.text.desiredState == new.desiredState {
+      return cached
+    }
+    let sections = ObjectTextSections(try readValue(known))
+    var hashes =
+      cached ?? ObjectContentHashes(text: .init(sections, in: collection), sections, in: collection)
+    if hashes.text.desiredState != new.desiredState {
+      hashes.desiredState = ObjectContentHashes.desiredStateHash(of: sections)
+    }
+    return hashes
   }
 
   /// Records who deleted a managed pod, although such pods otherwise have no history.
