@@ -36,17 +36,15 @@ extension ControlComponent {
         guard PodStorageSharing.applies(to: key) else {
           return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
         }
-        var json = try StoredObject.decodeJSON(of: value, at: key, &subtrees)
-        podStorageSharing.apply(to: &json, at: key, in: view)
-        return StoredObject(value, at: key, json: json)
+        let json = try StoredObject.decodeJSON(of: value, at: key, &subtrees)
+        return cachedObject(value, at: key, json: json)
       } catch {
         return substituteForInvalidValue(for: value, at: key, because: error.explanation)
       }
     }
     do throws(NodeReportDecoder.Failure) {
-      var report = try NodeReportDecoder.decode(value.value, at: key, sharing: &subtrees)
-      podStorageSharing.apply(to: &report, at: key, in: view)
-      return StoredObject(value, at: key, json: report)
+      let report = try NodeReportDecoder.decode(value.value, at: key, sharing: &subtrees)
+      return cachedObject(value, at: key, json: report)
     } catch {
       return substituteForInvalidValue(for: value, at: key, because: error.reason)
     }
@@ -116,7 +114,7 @@ extension ControlComponent {
 }
 
 extension StoredObject {
-  fileprivate convenience init(_ value: KeyValue, at key: StoreKey, json: JSONObject) {
+  convenience init(_ value: KeyValue, at key: StoreKey, json: JSONObject) {
     self.init(
       key: key, json: json, createRevision: value.createRevision, modRevision: value.modRevision,
       lease: value.lease)

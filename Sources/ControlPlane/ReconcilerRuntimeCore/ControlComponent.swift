@@ -33,6 +33,9 @@ public struct ControlComponent: Core, Sendable {
     /// Whether the process watches only the elections until it wins one. It then costs almost
     /// nothing as a standby, but must list all objects before it can take over.
     public var isColdStandby = false
+    /// The number of pods from which the cache spends CPU time to hold further ones in less memory;
+    /// see `PodStorageSharing` and `ObjectTreeCache`.
+    public var largeClusterPodCount = 1000
     /// Whether new pods must use an existing service account; see `ObjectRegistry`.
     public var hasServiceAccounts = false
     /// Whether writes pass through the cluster's admission webhooks and policies; see
@@ -113,6 +116,7 @@ public struct ControlComponent: Core, Sendable {
   /// The subtrees that the cache's objects share.
   var subtrees = SubtreeInterner.forAPIObjects
   var podStorageSharing = PodStorageSharing()
+  let podTrees = ObjectTreeCache(sharing: .forAPIObjects)
   /// The number of objects whose keys the current call of `step` may still queue.
   var remainingObjectsToQueue = 0
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
@@ -185,6 +189,7 @@ public struct ControlComponent: Core, Sendable {
     _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     now = moment
+    podTrees.advance(to: now.instant)
     remainingObjectsToQueue = Limits.queuedObjectsPerStepMax
     for event in events {
       handle(event)
@@ -197,6 +202,7 @@ public struct ControlComponent: Core, Sendable {
       reconcileQueuedKeys()
       configuration.crashContext?.clear()
       sendWarnings()
+      releaseExpiredPodTrees()
     }
     scheduleWakeup()
     effects += pendingEffects
@@ -339,6 +345,7 @@ public struct ControlComponent: Core, Sendable {
     if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
     if !bufferedEvents.isEmpty { due.append(bufferedEvents.flushTime) }
     if needsEventLease, let at = eventLease.nextDeadline { due.append(at) }
+    if let at = podTreeReleaseTime { due.append(at) }
     if let wakeAt, wakeAt <= now.instant { self.wakeAt = nil }
     guard let earliest = due.min() else { return }
     if let wakeAt, wakeAt <= earliest { return }

@@ -28,7 +28,9 @@ final class LazyObjectText: Sendable {
   }
 
   var content: ParsedObjectContent {
-    parsed.value { ParsedObjectContent(parse(), at: key, keepsTree: retainsTree) }
+    parsed.value {
+      ParsedObjectContent(ObjectTree(retaining: parse()), at: key, keepsTree: retainsTree)
+    }
   }
 
   private func parse() -> JSONObject {

@@ -5,20 +5,21 @@ import JSON
 /// need.
 final class ParsedObjectContent: Sendable {
   /// The parsed JSON, or nil if only the text is retained.
-  let tree: JSONObject?
+  let tree: ObjectTree?
   let meta: ObjectMeta
   let pod: PodSummary?
   let node: NodeSummary?
 
-  init(_ json: JSONObject, at key: StoreKey, keepsTree: Bool) {
-    tree = keepsTree ? json : nil
+  init(_ tree: ObjectTree, at key: StoreKey, keepsTree: Bool) {
+    let json = tree.json
+    self.tree = keepsTree ? tree : nil
     meta = ObjectMeta(of: json)
     switch key {
     case .object(let object):
-      pod = object.kind == .pod ? PodSummary(json) : nil
+      pod = object.kind == .pod ? PodSummary(tree: tree) : nil
       node = object.kind == .node ? NodeSummary(json) : nil
     case .desiredPod, .actualPod:
-      pod = PodSummary(json)
+      pod = PodSummary(tree: tree)
       node = nil
     case .actualNode:
       pod = nil

@@ -34,7 +34,20 @@ public final class StoredObject: Sendable {
     self.createRevision = createRevision
     self.modRevision = modRevision
     self.lease = lease
-    state = .parsed(ParsedObjectContent(json, at: key, keepsTree: retainsTree))
+    state = .parsed(
+      ParsedObjectContent(ObjectTree(retaining: json), at: key, keepsTree: retainsTree))
+  }
+
+  /// Creates an object whose tree may be released. Access to `meta` never parses it again.
+  public init(
+    key: StoreKey, tree: ObjectTree, createRevision: Int64, modRevision: Int64, lease: Int64
+  ) {
+    (self.key, keyBytes) = (key, key.bytes)
+    value = nil
+    self.createRevision = createRevision
+    self.modRevision = modRevision
+    self.lease = lease
+    state = .parsed(ParsedObjectContent(tree, at: key, keepsTree: true))
   }
 
   /// Creates an object that is parsed on first access to anything other than `indexFields`. Returns
@@ -77,7 +90,7 @@ public final class StoredObject: Sendable {
   /// The value as JSON. It is empty for keys without a meaningful value, such as a heartbeat. If
   /// only the text is retained, each access parses it, so store the result to use it repeatedly.
   public var json: JSONObject {
-    if let tree = content.tree { return tree }
+    if let tree = content.tree { return tree.json }
     guard let value else { preconditionFailure("neither tree nor text") }
     if let object = try? JSONValue(parsing: value).object { return object }
     preconditionFailure("an object's text was read before")
