@@ -185,7 +185,8 @@ final class TestCluster {
     }
   }
 
-  /// Delivers frames and disk completions until none is pending, or for at most `rounds` rounds.
+  /// Delivers frames, disk completions and wake-ups until none is pending, or for at most `rounds`
+  /// rounds.
   func settle(rounds: Int = .max) {
     var isBusy = true
     var remaining = rounds
@@ -215,7 +216,21 @@ final class TestCluster {
           step(id, .resume)
         }
       }
+      isBusy = isBusy || wakeLeaderWithQueuedWrites()
     }
+  }
+
+  /// Advances the time to the end of a group commit delay. Returns whether a member was in one.
+  private func wakeLeaderWithQueuedWrites() -> Bool {
+    for id in ids {
+      guard let node = nodes[id], !node.isDiskStalled, node.member?.proposalQueue.isEmpty == false,
+        let wake = node.wake, wake > instant
+      else { continue }
+      instant = wake
+      step(id, .resume)
+      return true
+    }
+    return false
   }
 
   /// Advances the time in ticks of 100 ms.

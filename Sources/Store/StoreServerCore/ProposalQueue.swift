@@ -14,11 +14,8 @@ struct ProposalQueue {
   /// The term for which the queued writes of other members were forwarded.
   private var forwardedTerm = Term.zero
   private var wakeTime: Instant?
+  private var groupCommit = GroupCommit()
 
-  /// While the log is being written, commands are batched up to this size or delay. They are then
-  /// proposed anyway, because replication does not wait for the local disk.
-  private static let batchingBytesMax = 64 << 10
-  private static let batchingDelayMax: Duration = .milliseconds(2)
   /// The maximum capacity reserved for the next batch, based on the previous one's size.
   private static let reservedCapacityMax = 256
 
@@ -52,20 +49,24 @@ struct ProposalQueue {
     }
   }
 
-  /// Whether the commands must be proposed although the log is being written.
-  func isDue(at now: Instant) -> Bool {
-    guard let since else { return true }
-    return bytes >= Self.batchingBytesMax || now - since >= Self.batchingDelayMax
-  }
-
-  /// Schedules a wake-up, because a slow disk would otherwise delay a single write until the next
-  /// tick.
-  mutating func scheduleWakeUpForQueuedWrites(now: Instant, into output: inout MemberStepOutput) {
-    guard let since else { return }
-    if let wakeTime, wakeTime > now { return }
-    let due = since + Self.batchingDelayMax
+  /// Returns whether the commands wait for more; see `GroupCommit`. If so, it schedules a wake-up,
+  /// because they would otherwise wait until the next tick.
+  mutating func waitsForMoreWrites(
+    isLogWriting: Bool, isLastBatchCommitted: Bool, at now: Instant,
+    into output: inout MemberStepOutput
+  ) -> Bool {
+    guard let since,
+      let due = groupCommit.deadline(
+        for: GroupCommit.Queue(count: commands.count, bytes: bytes, since: since),
+        isLogWriting: isLogWriting, isLastBatchCommitted: isLastBatchCommitted, at: now)
+    else {
+      groupCommit.recordBatch(of: commands.count, at: now)
+      return false
+    }
+    if let wakeTime, wakeTime > now, wakeTime <= due { return true }
     wakeTime = due
     output.emit(.wake(at: due))
+    return true
   }
 
   mutating func deferUntilTick(_ command: KVCommand) {

@@ -32,8 +32,10 @@ extension StoreMember {
     guard !proposalQueue.isEmpty else { return }
     if raft.role == .leader {
       guard clusterClock != nil else { return }
-      if !log.isWriting || proposalQueue.isDue(at: now.instant) { return proposeQueuedWrites() }
-      proposalQueue.scheduleWakeUpForQueuedWrites(now: now.instant, into: &output)
+      let waits = proposalQueue.waitsForMoreWrites(
+        isLogWriting: log.isWriting, isLastBatchCommitted: raft.commitIndex == raft.lastIndex,
+        at: now.instant, into: &output)
+      if !waits { proposeQueuedWrites() }
     } else if let leader = raft.leader {
       forwardQueuedWrites(to: leader)
     }
