@@ -61,15 +61,17 @@ struct RaftFaultRun {
   mutating func run(steps: Int) {
     var partition: Set<NodeID> = []
     for step in 0..<steps where violations.isEmpty {
-      if step % partitionSteps == 0 {
-        let isPartitioned = shouldInjectFault()
-        partition = Set(
-          cluster.ids.filter { _ in isPartitioned && random.randomBool(Probability(1, in: 3)) })
-      }
+      if step % partitionSteps == 0 { partition = shouldInjectFault() ? choosePartition() : [] }
       performRandomAction(partition: partition)
     }
     if violations.isEmpty { heal() }
     compareLogs()
+  }
+
+  /// Often isolates a leader, because only one that has been replaced can serve a stale read.
+  private mutating func choosePartition() -> Set<NodeID> {
+    if random.randomBool(Probability(1, in: 2)) { return [NodeID(preferLeader(1))] }
+    return Set(cluster.ids.filter { _ in random.randomBool(Probability(1, in: 3)) })
   }
 
   private mutating func performRandomAction(partition: Set<NodeID>) {

@@ -89,9 +89,12 @@ enum Rules {
         (".randomElement(", "PRNG, seeded"), (".shuffled(", "PRNG, seeded"),
         ("print(", "pure targets report by effects"), ("Task {", "pure targets start nothing"),
       ]
-      // This container needs a random seed against collisions, and the seed affects no iteration
-      // order.
-      if file.path != "Sources/Base/Base/Containers/IntegerMap.swift" {
+      // These files use a hash only for lookups, where the seed affects no iteration order.
+      let lookupFiles = [
+        "Sources/Base/Base/Containers/IntegerMap.swift", "Sources/Kubernetes/Objects/Kind.swift",
+        "Sources/ControlPlane/ReconcilerKit/Indexes/ObjectsByKey.swift",
+      ]
+      if !lookupFiles.contains(file.path) {
         banned.append((".hashValue", "hashing is seeded per process"))
       }
     }
