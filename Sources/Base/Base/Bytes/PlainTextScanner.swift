@@ -44,11 +44,31 @@ extension UnsafeRawBufferPointer {
       let ends = PlainTextScanner.specialByteMask(in: UInt64(littleEndian: word))
       if ends != 0 { return offset &+ ends.trailingZeroBitCount / 8 }
       offset &+= 8
+      if offset &- start == 128 { offset = unsafe endOfUnescapedBlocks(from: offset) }
     }
     while offset < count,
       unsafe PlainTextScanner.specialByteMask(in: UInt64(self[offset])) & 0x80 == 0
     {
       offset += 1
+    }
+    return offset
+  }
+
+  /// Skips whole blocks of unescaped ASCII, which is faster in long strings.
+  @usableFromInline @inline(never)
+  func endOfUnescapedBlocks(from start: Int) -> Int {
+    var offset = start
+    while count - offset >= 8 {
+      let words = Swift.min((count - offset) / 8, 64)
+      // The loop has no early exit, so that it is compiled to vector instructions.
+      var found: UInt64 = 0
+      for index in 0..<words {
+        // Safety: every load ends at or before the end of the buffer.
+        let word = unsafe loadUnaligned(fromByteOffset: offset &+ index &* 8, as: UInt64.self)
+        found |= PlainTextScanner.specialByteMask(in: word)
+      }
+      if found != 0 { break }
+      offset += words * 8
     }
     return offset
   }
