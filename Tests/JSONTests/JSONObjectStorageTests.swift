@@ -36,6 +36,17 @@ import Testing
     }
   }
 
+  @Test func `setting a member keeps the storage only if nothing changes`() throws {
+    let text = #"{"a":"x","b":[1],"c":{"d":1,"e":2}}"#
+    var object = try #require(JSONObject(compactText: Bytes(text)))
+    object.recordPassed(check: 1)
+    for member in object.members { object[member.name] = member.value }
+    #expect(object.hasPassed(check: 1))
+    object["c"] = ["e": 2, "d": 1]
+    #expect(!object.hasPassed(check: 1))
+    #expect(JSONValue.object(object).text() == #"{"a":"x","b":[1],"c":{"e":2,"d":1}}"#)
+  }
+
   @Test func `an integer of any length is parsed exactly`() throws {
     var random = PRNG(seed: 1)
     for count in 0..<200 {

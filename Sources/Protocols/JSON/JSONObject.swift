@@ -90,6 +90,10 @@ public struct JSONObject: Sendable {
     if case .encoded(let encoded) = storage { encoded } else { nil }
   }
 
+  var isHeldAsText: Bool {
+    if case .encoded = storage { true } else { false }
+  }
+
   /// The object's compact text, if it is available without encoding.
   var compactText: Bytes? {
     if case .encoded(let encoded) = storage, encoded.isCompact { encoded.text } else { nil }
@@ -104,12 +108,18 @@ public struct JSONObject: Sendable {
     @inline(never) get { storage[name] }
     @inline(never) set {
       switch (position(of: name), newValue) {
-      case (let position?, let value?): edit { $0.setValue(value, at: position) }
+      case (let position?, let value?): setValue(value, at: position)
       case (let position?, nil): edit { $0.remove(at: position) }
       case (nil, let value?): edit { $0.append(Member(name: name, value: value)) }
       case (nil, nil): break
       }
     }
+  }
+
+  private mutating func setValue(_ value: JSONValue, at position: Int) {
+    // An edit would copy shared members, and discard the object's text.
+    let isUnchanged = withMembers { $0.withElement(at: position) { $0.value.isCopy(of: value) } }
+    if !isUnchanged { edit { $0.setValue(value, at: position) } }
   }
 
   /// Appends the member. Returns false, and changes nothing, if its name exists already.
@@ -161,12 +171,22 @@ extension JSONObject {
   }
 
   /// Whether both are copies of one object. Two versions of an object share most of their parts.
-  private func hasSameStorage(as other: JSONObject) -> Bool {
-    withMembers { own in other.withMembers { own.span.isIdentical(to: $0.span) } }
+  fileprivate func hasSameStorage(as other: JSONObject) -> Bool {
+    guard !isHeldAsText, !other.isHeldAsText else { return encoded === other.encoded }
+    return withMembers { own in other.withMembers { own.span.isIdentical(to: $0.span) } }
   }
 }
 
 extension JSONValue {
+  /// Whether both are equal scalars, or copies of one array or object.
+  fileprivate func isCopy(of other: JSONValue) -> Bool {
+    switch self {
+    case .object(let object): other.object?.hasSameStorage(as: object) ?? false
+    case .array(let elements): other.array.map { $0.span.isIdentical(to: elements.span) } ?? false
+    case .null, .bool, .number, .string: self == other
+    }
+  }
+
   mutating func shareStorage(with model: JSONValue) -> Bool {
     // Assigning null drops the second reference, so that the contents are changed in place.
     switch self {
