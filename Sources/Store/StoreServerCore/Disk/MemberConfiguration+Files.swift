@@ -31,7 +31,7 @@ extension MemberConfiguration {
     let bytes = encryption.encrypt(manifest.encoded(), for: CheckpointManifest.file)
     return [
       .syncDirectory(MemberDirectory.checkpoints),
-      .create(CheckpointManifest.temporaryFile, size: bytes.count),
+      .create(CheckpointManifest.temporaryFile, size: 0),
       .write(CheckpointManifest.temporaryFile, offset: 0, bytes),
       .sync(CheckpointManifest.temporaryFile),
       .rename(CheckpointManifest.temporaryFile, to: CheckpointManifest.file),
