@@ -100,7 +100,9 @@ public struct StoreMember: ~Copyable, Core {
       configuration: configuration)
     requestDeadline = moment.instant + configuration.requestTimeout
     output.beginStep(with: &effects)
-    for event in events where !output.isStopped { handle(event) }
+    for index in events.indices where !output.isStopped {
+      events.withElement(at: index) { handle($0) }
+    }
     finishStep()
     if let segment = keySpace.damagedSegment {
       output.discardStep(stoppingFor: .damaged(CheckpointManifest.segmentFilePath(segment)))
