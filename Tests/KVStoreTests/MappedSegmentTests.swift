@@ -74,6 +74,21 @@ private final class MappedCopy: MappedFile {
     #expect(found.first { $0.key == "key 8" }?.value == "value 158")
   }
 
+  /// Each compaction removes one record, so the first ones leave holes instead of a new segment.
+  @Test func `records of a mapped segment pass verification after a compaction`() throws {
+    let store = try mapped()
+    var request = Self.every
+    request.revision = 70
+    let expected = try store.range(request).kvs
+    for revision in Int64(52)...70 {
+      _ = try store.compact(revision)
+      while store.space.isCompacting { store.space.continueCompaction(bytesMax: 1 << 20) }
+      #expect(try store.range(request).kvs == expected)
+      let damaged = store.space.damagedSegment
+      #expect(damaged == nil)
+    }
+  }
+
   @Test func `a file with different content is not mapped`() throws {
     let store = Store(segmentBytes: 1024)
     for number in 0..<40 { try store.put(Bytes("key \(number)"), Bytes("value \(number)")) }

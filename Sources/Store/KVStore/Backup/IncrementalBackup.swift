@@ -138,7 +138,7 @@ public struct IncrementalBackup {
     cursor.index += 1
     let record = segments[segment].record(slot)
     let isRetained = record.isRetained(
-      superseded: segments[segment].superseded[slot], at: compacted)
+      superseded: segments[segment].entries[slot].superseded, at: compacted)
     return isRetained ? BackupSchema.boltEntry(of: record) : nil
   }
 

@@ -182,7 +182,7 @@ extension KeySpace {
   /// lease does not exist.
   mutating func attachKeysToLeases() -> LogRecord? {
     for segment in log.segments {
-      for slot in 0..<segment.count where segment.superseded[slot] == 0 {
+      for slot in 0..<segment.count where segment.entries[slot].superseded == 0 {
         let record = segment.record(slot)
         let lease = record.knownFields.lease
         guard lease != 0 else { continue }

@@ -47,7 +47,7 @@ public struct IncrementalHash {
     for slot in 0..<segment.count {
       let record = segment.record(slot)
       if record.main > hashedRevisionMax { return }
-      let superseded = segment.superseded[slot]
+      let superseded = segment.entries[slot].superseded
       let isCurrent = !record.isTombstone && (superseded == 0 || superseded > current)
       guard record.main > compacted || isCurrent else { continue }
       checksum.update(BackupSchema.revisionKey(of: record))

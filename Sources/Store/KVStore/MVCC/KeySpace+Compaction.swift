@@ -123,7 +123,7 @@ extension KeySpace {
     let segment = log.segments[scan.position]
     while budget > 0, scan.slot < segment.count {
       let record = segment.record(scan.slot)
-      let replaced = segment.superseded[scan.slot]
+      let replaced = segment.entries[scan.slot].superseded
       budget -= record.length
       if configuration.plantedBug.is(.currentValueCompacted), record.main < target,
         replaced > target

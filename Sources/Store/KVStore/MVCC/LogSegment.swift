@@ -43,13 +43,21 @@ struct LogSegment {
   static let version: UInt8 = 1
   static let headerBytes = 8
 
+  /// The state of a record that is kept outside the segment's bytes. A write reads all of it, so it
+  /// is stored together to cost one cache miss.
+  struct IndexEntry {
+    /// The main revision that superseded the record, or 0 if it is its key's newest.
+    var superseded: Int64
+    let offset: UInt32
+    /// Valid only if the segment has a `source`.
+    var checksums: LogRecord.Checksums
+  }
+
   private(set) var memory: AppendOnlyBuffer
-  /// The offset of each record, in order.
-  private(set) var offsets: [UInt32] = []
+  /// One entry for each record, in order.
+  private(set) var entries: [IndexEntry] = []
   /// The records' ordinals if they are not consecutive, as after a compaction. Otherwise empty.
   private var ordinals: [UInt64] = []
-  /// The main revision that superseded each record, or 0 if it is its key's newest.
-  private(set) var superseded: [Int64] = []
   private(set) var firstOrdinal: UInt64 = 0
   private(set) var lastOrdinal: UInt64 = 0
   private(set) var firstRevision: Int64 = 0
@@ -61,9 +69,8 @@ struct LogSegment {
   private var holeBytes = 0
   private var checksum = CRC32C()
   private var checksummed = 0
-  /// Set if `memory` is a mapped file; `recordChecksums` then has one element per record.
+  /// Set if `memory` is a mapped file.
   private(set) var source: MappedSegmentSource?
-  private(set) var recordChecksums: [LogRecord.Checksums] = []
 
   init(capacity: Int) {
     memory = AppendOnlyBuffer(capacity: capacity)
@@ -79,8 +86,8 @@ struct LogSegment {
     if isSealed { checksummed = memory.count }
   }
 
-  var count: Int { offsets.count }
-  var isEmpty: Bool { offsets.isEmpty }
+  var count: Int { entries.count }
+  var isEmpty: Bool { entries.isEmpty }
   /// The length in bytes, excluding compacted records.
   var bytes: Int { memory.count - holeBytes }
 
@@ -91,9 +98,9 @@ struct LogSegment {
   /// Verification has side effects, so calling `record` on an array element copies the segment.
   @inline(__always)
   func unverifiedRecord(_ slot: Int) -> LogRecord {
-    LogRecord(
-      memory: memory, offset: Int(offsets[slot]), source: source,
-      checksums: source == nil ? LogRecord.Checksums() : recordChecksums[slot])
+    let entry = entries[slot]
+    return LogRecord(
+      memory: memory, offset: Int(entry.offset), source: source, checksums: entry.checksums)
   }
 
   func ordinal(_ slot: Int) -> UInt64 {
@@ -123,15 +130,18 @@ struct LogSegment {
 
   /// Pass the record's `length` if it is known, which saves verifying the record again.
   mutating func markSuperseded(_ slot: Int, length: Int?, by revision: Int64) {
-    if superseded[slot] == 0 {
+    if entries[slot].superseded == 0 {
       let bytes = length ?? record(slot).length
       supersededBytes += bytes
     }
-    superseded[slot] = revision
+    entries[slot].superseded = revision
   }
 
   /// Registers a record that was just appended.
-  mutating func registerAppendedRecord(at offset: Int, superseded replaced: Int64) {
+  mutating func registerAppendedRecord(
+    at offset: Int, superseded replaced: Int64,
+    checksums: LogRecord.Checksums = LogRecord.Checksums()
+  ) {
     let record = LogRecord(memory: memory, offset: offset)
     let ordinal = record.ordinal
     if isEmpty {
@@ -146,8 +156,7 @@ struct LogSegment {
     }
     lastOrdinal = ordinal
     lastRevision = record.main
-    offsets.append(UInt32(offset))
-    superseded.append(replaced)
+    entries.append(IndexEntry(superseded: replaced, offset: UInt32(offset), checksums: checksums))
     if replaced != 0 { supersededBytes += record.length }
     if record.isTombstone { tombstoneCount += 1 }
     // Update the checksum incrementally, so that sealing a segment does not stall.
@@ -163,20 +172,20 @@ struct LogSegment {
   /// `slots`.
   func retainingOnlySlots(_ slots: [Int]) -> LogSegment {
     var filtered = LogSegment(memory, isSealed: true)
-    (filtered.holes, filtered.holeBytes) = (holes, holeBytes)
-    if let source {
-      (filtered.source, filtered.recordChecksums) = (source, slots.map { recordChecksums[$0] })
-    }
+    (filtered.holes, filtered.holeBytes, filtered.source) = (holes, holeBytes, source)
+    filtered.entries.reserveCapacity(slots.count)
     var remaining = slots[...]
     for slot in 0..<count {
       // If a record is damaged, `record` returns a placeholder that is not in this segment's
       // memory.
       guard record(slot).memory === memory else { return self }
+      let entry = entries[slot]
       if remaining.first == slot {
         remaining.removeFirst()
-        filtered.registerAppendedRecord(at: Int(offsets[slot]), superseded: superseded[slot])
+        filtered.registerAppendedRecord(
+          at: Int(entry.offset), superseded: entry.superseded, checksums: entry.checksums)
       } else {
-        filtered.registerHole(at: Int(offsets[slot]))
+        filtered.registerHole(at: Int(entry.offset))
       }
     }
     filtered.holes.sort()
@@ -192,8 +201,13 @@ struct LogSegment {
   /// Switches to a mapped file with the same bytes.
   mutating func switchToMappedFile(to file: AppendOnlyBuffer, source: MappedSegmentSource) {
     precondition(file.count == memory.count, "a segment's file has all of its bytes")
-    recordChecksums = (0..<count).map { record($0).computeChecksums() }
-    (memory, self.source) = (file, source)
+    // Build a new array, which has no unused capacity.
+    let checksummedEntries = entries.indices.map { slot in
+      var entry = entries[slot]
+      entry.checksums = record(slot).computeChecksums()
+      return entry
+    }
+    (memory, self.source, entries) = (file, source, checksummedEntries)
   }
 
   /// Releases the resident pages of the segment's mapped file. A segment in heap memory is not
@@ -217,7 +231,7 @@ struct LogSegment {
       memory: memory, offset: start, source: record.source, checksums: record.checksums)
     guard copy.verified.memory === memory else { return }
     copy.verifyBody()
-    registerAppendedRecord(at: start, superseded: other.superseded[slot])
+    registerAppendedRecord(at: start, superseded: other.entries[slot].superseded)
   }
 }
 

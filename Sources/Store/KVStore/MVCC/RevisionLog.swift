@@ -55,19 +55,14 @@ struct RevisionLog: ~Copyable {
       if let location = recordLocation(of: ordinal) { locations.append(location) }
     }
     // This loop is kept short, so that its cache misses overlap.
-    let offsets = locations.map { segment, slot in
-      if isForWrites { prefetch.preventReadElimination(segments[segment].superseded[slot]) }
-      if slot < segments[segment].recordChecksums.count {
-        prefetch.preventReadElimination(Int64(segments[segment].recordChecksums[slot].body))
-      }
-      return segments[segment].offsets[slot]
-    }
+    let offsets = locations.map { segment, slot in segments[segment].entries[slot].offset }
     for ((segment, slot), offset) in zip(locations, offsets) {
       let memory = segments[segment].memory
       prefetch.addRange(memory, at: Int(offset), bytes: bytes)
       // The verification of a mapped record also reads its last bytes.
-      if slot + 1 < segments[segment].recordChecksums.count {
-        prefetch.addRange(memory, at: Int(segments[segment].offsets[slot + 1]) - 1, bytes: 1)
+      if segments[segment].source != nil, slot + 1 < segments[segment].count {
+        let end = Int(segments[segment].entries[slot + 1].offset)
+        prefetch.addRange(memory, at: end - 1, bytes: 1)
       }
     }
     prefetch.loadIntoCache()
