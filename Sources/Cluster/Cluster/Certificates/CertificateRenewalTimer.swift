@@ -11,23 +11,27 @@ final class CertificateRenewalTimer {
   private var timer: LoopTimer?
   /// The wall clock period during which the certificate files do not need to be checked.
   private var idlePeriod: Range<WallTime>?
+  /// The idle period that the supervisor was started with. Nil after the first `syncSoon`.
+  private var initialIdlePeriod: Range<WallTime>?
 
   /// The interval between checks of the wall clock. Timers ignore system suspension and clock
   /// adjustments.
   private static let clockCheckInterval = Duration.seconds(10)
-  /// The longest time between syncs, because `keelson certs` may have advanced a rotation, or a
-  /// file may have been removed.
-  private static let idlePeriodMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(30)
 
-  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
+  init(
+    directory: ClusterDirectory, lastSync: CompletedCertificateSync?, loop: EventLoop,
+    logger: Logger
+  ) {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
+    initialIdlePeriod = lastSync?.idlePeriod
   }
 
   /// Schedules a sync, because the validity settings may have changed. It is delayed because `up`
-  /// has just synced the files, and the starting processes need the CPU.
+  /// has just synced the files, and the starting processes need the CPU. The first one is replaced
+  /// by `lastSync`, if there is one.
   func syncSoon() {
-    idlePeriod = nil
+    idlePeriod = initialIdlePeriod.take()
     scheduleCheck(after: .seconds(2))
   }
 
@@ -45,13 +49,10 @@ final class CertificateRenewalTimer {
   }
 
   private func syncCertificates(at now: WallTime) -> Range<WallTime> {
-    func timeFromNow(by time: Duration) -> WallTime {
-      WallTime(milliseconds: now.milliseconds + time.milliseconds)
-    }
     do {
       // In a multi-host cluster, the host agent renews the certificates.
       guard let plan = try ClusterPlan.read(directory), plan.membership == nil else {
-        return now..<timeFromNow(by: Self.idlePeriodMax)
+        return CompletedCertificateSync(time: now).idlePeriod
       }
       let outcome = try CertificateSync(plan: plan, directory: directory).run()
       for (domain, step) in outcome.steps {
@@ -60,11 +61,10 @@ final class CertificateRenewalTimer {
       if outcome.issuedCount > 0 {
         logger.info("certificates renewed", ["count": outcome.issuedCount])
       }
-      let due = min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax))
-      return now..<max(timeFromNow(by: .seconds(1)), due)
+      return CompletedCertificateSync(time: now, nextDue: outcome.nextDue).idlePeriod
     } catch {
       logger.error("failed to renew certificates", ["error": error.messageWithoutAdvice])
-      return now..<timeFromNow(by: Self.retryDelay)
+      return now..<WallTime(milliseconds: now.milliseconds + Self.retryDelay.milliseconds)
     }
   }
 }

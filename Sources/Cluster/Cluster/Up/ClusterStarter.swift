@@ -62,9 +62,10 @@ struct ClusterStarter {
     var observed = try makeStartPlan(plan)
     observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
     let steps = try withCommandErrors(observed.steps)
+    var lastSync: CompletedCertificateSync?
     func performAll(_ steps: [HostStartPlan.Step]) async throws {
       do {
-        for step in steps { try await perform(step, from: earlier, to: plan) }
+        for step in steps { try await perform(step, from: earlier, to: plan, &lastSync) }
       } catch {
         throw clockProblem ?? error
       }
@@ -107,18 +108,21 @@ struct ClusterStarter {
     try Files.update(directory.storeMarker, to: Bytes())
   }
 
-  private func perform(_ step: HostStartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
+  private func perform(
+    _ step: HostStartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan,
+    _ lastSync: inout CompletedCertificateSync?
+  )
     async throws
   {
     let join = HostJoin(plan: plan, directory: directory, loop: loop, steps: steps)
     switch step {
-    case .renewCertificates: try await prepareCertificates(plan, isNew: earlier == nil)
+    case .renewCertificates: lastSync = try await prepareCertificates(plan, isNew: earlier == nil)
     case .updateProcesses: try updateProcesses(from: earlier, to: plan)
     case .updateFirewall: HostFirewall(plan: plan, directory: directory).synchronize(steps: steps)
     case .checkRegistration: try await join.checkRegistration()
     case .checkAPIAddress: try await checkAPIAddress(plan)
     case .addMember: try await join.addMember()
-    case .startSupervisor: try await startSupervisor(plan)
+    case .startSupervisor: try await startSupervisor(plan, lastSync: lastSync)
     case .restartComponents: try await ComponentRestart(plan: plan, starter: self).run()
     case .awaitProcesses:
       let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
@@ -270,7 +274,12 @@ struct ClusterStarter {
 
   // MARK: - Files
 
-  func prepareCertificates(_ plan: ClusterPlan, isNew: Bool) async throws {
+  /// Returns nil if the certificates could not be renewed yet.
+  @discardableResult
+  func prepareCertificates(_ plan: ClusterPlan, isNew: Bool) async throws
+    -> CompletedCertificateSync?
+  {
+    let start = Machine.wallTime()
     let outcome: CertificateSync.Outcome
     do {
       outcome =
@@ -279,7 +288,8 @@ struct ClusterStarter {
         : try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     } catch let failure as CommandError where !plan.hasCAKeys {
       // The control plane hosts may still be starting, and the host agent keeps retrying.
-      return steps.printStep("certificates", "not renewed yet: \(failure.message)")
+      steps.printStep("certificates", "not renewed yet: \(failure.message)")
+      return nil
     }
     steps.printStep(
       "certificates", outcome.issuedCount == 0 ? "up to date" : "\(outcome.issuedCount) issued")
@@ -287,6 +297,7 @@ struct ClusterStarter {
       steps.printStep(domain.caName, "was missing; created a new CA")
     }
     for (domain, step) in outcome.steps { steps.printStep(domain.caName, step.resultDescription) }
+    return CompletedCertificateSync(time: start, nextDue: outcome.nextDue)
   }
 
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
@@ -372,14 +383,21 @@ struct ClusterStarter {
       "HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
 
-  func startSupervisor(_ plan: ClusterPlan) async throws {
-    if try ClusterProcesses(directory: directory).isSupervised() {
-      return steps.printStep("supervisor", "already running")
+  func startSupervisor(_ plan: ClusterPlan, lastSync: CompletedCertificateSync? = nil) async throws
+  {
+    let processes = try ClusterProcesses(directory: directory)
+    if try processes.isSupervised() { return steps.printStep("supervisor", "already running") }
+    var arguments = ["supervise", "--dir", directory.path]
+    // A controller manager that is already running may have outdated CAs, and only a sync under a
+    // supervisor restarts it.
+    if let lastSync, plan.membership == nil,
+      try plan.components.allSatisfy({ try processes.process($0.name) == nil })
+    {
+      arguments += lastSync.arguments
     }
     let logPath = directory.logFile(of: "supervise")
     let log = try Files.open(logPath, [.write, .create, .append], mode: 0o600)
-    var specification = ProcessSpecification(
-      try Machine.executablePath(), ["supervise", "--dir", directory.path])
+    var specification = ProcessSpecification(try Machine.executablePath(), arguments)
     specification.descriptors = [nil, log.rawValue, log.rawValue]
     specification.directory = "/"
     specification.newSession = true

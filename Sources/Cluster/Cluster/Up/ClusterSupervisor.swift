@@ -59,9 +59,13 @@ final class ClusterSupervisor {
     }
   }
 
-  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws(Failure) {
+  init(
+    directory: ClusterDirectory, lastSync: CompletedCertificateSync?, loop: EventLoop,
+    logger: Logger
+  ) throws(Failure) {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
-    certificates = CertificateRenewalTimer(directory: directory, loop: loop, logger: logger)
+    certificates = CertificateRenewalTimer(
+      directory: directory, lastSync: lastSync, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: directory, logger: logger)
     network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
     backups = BackupTimer(directory: directory, loop: loop, logger: logger)

@@ -12,12 +12,16 @@ extension Command {
   ) {
     var flags = FlagSet(command: "keelson supervise", environmentPrefixes: ["KEELSON_"])
     flags.declare("dir", .text, help: "cluster directory")
+    CompletedCertificateSync.declareFlags(in: &flags)
     return flags
   } runWithValues: { values in
     do {
       let loop = try EventLoop()
       let directory = try ClusterDirectory(clusterPath(values))
-      try ClusterSupervisor(directory: directory, loop: loop, logger: Logger("supervise")).run()
+      try ClusterSupervisor(
+        directory: directory, lastSync: CompletedCertificateSync(values), loop: loop,
+        logger: Logger("supervise")
+      ).run()
       return 0
     } catch let failure as ClusterSupervisor.Failure {
       printError("supervise: \(failure.message)")
