@@ -172,11 +172,16 @@ final class ClusterSupervisor {
   /// Restores the ownership of keys, because a key that a user or an earlier release has replaced
   /// belongs to root.
   private func restoreKeyOwnership() {
+    var hasCertificateAccess = false
     for row in rows {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
         (try? system.userID(of: row.name)) == files.user.id
       else { continue }
-      do throws(Errno) { try files.grantKeyOwnership() } catch {
+      do throws(Errno) {
+        if !hasCertificateAccess { try ComponentFiles.grantCertificateAccess(in: directory) }
+        hasCertificateAccess = true
+        try files.grantKeyOwnership()
+      } catch {
         logger.warn(
           "failed to give a component access to its keys", ["process": row.name, "error": error])
       }

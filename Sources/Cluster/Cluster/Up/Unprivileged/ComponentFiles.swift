@@ -23,16 +23,20 @@ struct ComponentFiles {
 
   // MARK: - Permissions
 
+  /// Lets all components list `pki` and read its public files.
+  static func grantCertificateAccess(in cluster: ClusterDirectory) throws(Errno) {
+    try allowListing(of: cluster.pki)
+  }
+
   /// Gives the component's keys to its user.
   func grantKeyOwnership() throws(Errno) {
-    try allowListing(of: cluster.pki)
-    var keys = namedFiles
+    var keys = namedPaths.filter { isKey($0) && Self.isRegularFile($0) }
     // An add-on's keys are referenced in its kubeconfig, not on its command line.
     for name in paths(of: "kubeconfig").compactMap({ $0.split(byte: "/").dropLast().last }) {
       let directory = "\(cluster.pki)/addons/\(name)"
       keys += try Files.list(directory).map { "\(directory)/\($0)" }
     }
-    for key in keys where isInPKI(key) && key.hasSuffix(bytes: ".key") {
+    for key in keys where isKey(key) {
       if key == cluster.privateKeyFile(PKIDirectory.serviceAccounts) {
         try Self.setAccess(key, user: 0, group: ComponentUser.tokenGroup, mode: 0o640)
       } else {
@@ -62,8 +66,8 @@ struct ComponentFiles {
     try grantAuditLogAccess()
   }
 
-  private func allowListing(of directory: String) throws(Errno) {
-    try Self.setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
+  private static func allowListing(of directory: String) throws(Errno) {
+    try setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
       // Another process may be renaming a file.
       guard let status = try? Files.status(path, followLinks: false) else { continue }
@@ -185,14 +189,19 @@ struct ComponentFiles {
   }
 
   /// The regular files that appear in any argument.
-  private var namedFiles: [String] {
+  private var namedFiles: [String] { namedPaths.filter(Self.isRegularFile) }
+
+  /// The absolute paths that appear in any argument.
+  private var namedPaths: [String] {
     let candidates = arguments.flatMap { argument -> [String] in
       let value = String(argument.split(atFirst: "=")?.after ?? "")
       return [argument, value] + value.split(byte: ",").map(String.init)
     }
-    return Set(candidates).sorted().filter {
-      $0.hasPrefix(bytes: "/") && (try? Files.status($0).kind) == .file
-    }
+    return Set(candidates.filter { $0.hasPrefix(bytes: "/") }).sorted()
+  }
+
+  private static func isRegularFile(_ path: String) -> Bool {
+    (try? Files.status(path).kind) == .file
   }
 
   private func paths(of flag: String) -> [String] {
@@ -203,4 +212,6 @@ struct ComponentFiles {
   }
 
   private func isInPKI(_ path: String) -> Bool { path.hasPrefix(bytes: cluster.pki + "/") }
+
+  private func isKey(_ path: String) -> Bool { path.hasSuffix(bytes: ".key") && isInPKI(path) }
 }

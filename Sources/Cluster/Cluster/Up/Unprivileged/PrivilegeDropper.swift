@@ -77,6 +77,7 @@ public enum PrivilegeDropper {
       throw CommandError("the load balancer provider is a program that may need root")
     }
     try files.grantStateOwnership()
+    try ComponentFiles.grantCertificateAccess(in: files.cluster)
     try files.grantKeyOwnership()
     let staging = files.cluster.run + "/root"
     try Files.makeDirectories(staging)
