@@ -59,9 +59,13 @@ final class ClusterSupervisor {
     }
   }
 
-  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws(Failure) {
+  init(
+    directory: ClusterDirectory, lastSync: CompletedCertificateSync?, loop: EventLoop,
+    logger: Logger
+  ) throws(Failure) {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
-    certificates = CertificateRenewalTimer(directory: directory, loop: loop, logger: logger)
+    certificates = CertificateRenewalTimer(
+      directory: directory, lastSync: lastSync, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: directory, logger: logger)
     network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
     backups = BackupTimer(directory: directory, loop: loop, logger: logger)
@@ -168,11 +172,16 @@ final class ClusterSupervisor {
   /// Restores the ownership of keys, because a key that a user or an earlier release has replaced
   /// belongs to root.
   private func restoreKeyOwnership() {
+    var hasCertificateAccess = false
     for row in rows {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
         (try? system.userID(of: row.name)) == files.user.id
       else { continue }
-      do throws(Errno) { try files.grantKeyOwnership() } catch {
+      do throws(Errno) {
+        if !hasCertificateAccess { try ComponentFiles.grantCertificateAccess(in: directory) }
+        hasCertificateAccess = true
+        try files.grantKeyOwnership()
+      } catch {
         logger.warn(
           "failed to give a component access to its keys", ["process": row.name, "error": error])
       }
