@@ -1,5 +1,6 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
 import ReconcilerKit
 import Registry
@@ -71,6 +72,19 @@ import Testing
       #expect(stored.json.bytes == stored.json.inSerializedForm(of: .pod).bytes)
       #expect(stored.json["spec"]?.text() == spec)
     }
+  }
+
+  @Test(arguments: [Kind.deployment, .replicaSet])
+  func `an existing error does not block another change of the template`(kind: Kind) throws {
+    let old = try makeCluster(with: kind).1.with("spec.template.spec.dnsPolicy", "Unknown")
+    func errorPaths(afterSetting path: String, to value: JSONValue) -> [String] {
+      let new = JSONValue.object(old).with(path, value).members
+      return Validation.errors(in: new, replacing: old, of: kind, KindRules[kind]).map(\.path)
+    }
+    #expect(errorPaths(afterSetting: "spec.replicas", to: 3) == [])
+    let hostname = "spec.template.spec.hostname"
+    #expect(errorPaths(afterSetting: hostname, to: "valid") == [])
+    #expect(errorPaths(afterSetting: hostname, to: "in valid") == [hostname])
   }
 
   @Test(arguments: [Kind.deployment, .replicaSet])

@@ -29,6 +29,7 @@ public enum Validation {
     // Unchanged content was valid when it was written, so a metadata-only update skips it.
     if object.without("metadata") != old.without("metadata") {
       let known = validator.errors.count
+      validator.acceptedTemplate = old["spec"]?["template"]
       rules.content(&validator, object)
       if validator.errors.count > known {
         // A rule may be newer than the object. Existing violations must not block unrelated

@@ -46,10 +46,7 @@ extension Validator {
     // As in Kubernetes' ValidatePodTemplateSpecForReplicaSet.
     withFieldPath("template") { validator in
       validator.validateTemplateLabels(template.metadata, selectedBy: parsed)
-      // The errors of an unchanged template would be discarded, because the old object has them.
-      if validator.old?["spec"]?["template"] != template.value {
-        validator.validatePodTemplate(template)
-      }
+      if validator.acceptedTemplate != template.value { validator.validatePodTemplate(template) }
       validator.validateLongRunningTemplate(template, "ReplicaSet")
     }
   }

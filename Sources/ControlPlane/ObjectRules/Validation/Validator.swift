@@ -17,6 +17,9 @@ struct Validator {
   /// The object before an update, with defaults applied, or nil for a new object. Some fields are
   /// validated only when they change.
   var old: JSONObject?
+  /// A pod template that is not validated, because the object had it before the update. Its errors
+  /// would be discarded as existing ones.
+  var acceptedTemplate: JSONValue?
 
   private enum PathComponent {
     case field(String)
