@@ -23,4 +23,15 @@ import Testing
     }
     #expect(validCount > 100)
   }
+
+  @Test(arguments: 0..<8)
+  func `every character is judged the same at each position of a word`(position: Int) {
+    for code in UInt8.min...UInt8.max {
+      let text =
+        String(repeating: "z", count: position) + String(Unicode.Scalar(code))
+        + String(repeating: "9", count: 15 - position)
+      let offset = GoBase64.invalidByteOffset(in: text)
+      #expect(offset.map { $0 + 1 } == GoBase64.invalidByteOffset(in: "\n" + text), "\(code)")
+    }
+  }
 }

@@ -36,6 +36,8 @@ struct GoTimeParser {
 
   /// Returns Go's parse error, or nil if the text is a valid time.
   func parseError(in text: String) -> String? {
+    // Almost every time is in the form that Kubernetes writes.
+    if layout.hasSameBytes(of: Self.seconds.layout), Self.isCanonical(text) { return nil }
     var rest = Array(text.utf8)[...]
     var numbers: [Int] = []
     numbers.reserveCapacity(6)
@@ -82,6 +84,16 @@ struct GoTimeParser {
     return nil
   }
 
+  /// Returns whether the text is a valid time in UTC with whole seconds, and not a leap second.
+  private static func isCanonical(_ text: String) -> Bool {
+    let utf8 = text.utf8
+    let bytes = utf8.span
+    guard bytes.count == 20, bytes[10] == UInt8(ascii: "T"), bytes[17] < UInt8(ascii: "6"),
+      bytes[19] == UInt8(ascii: "Z")
+    else { return false }
+    return WallTime(rfc3339: text) != nil
+  }
+
   private static func parseNumber(_ bytes: ArraySlice<UInt8>, digits: Int) -> Int? {
     guard bytes.count == digits, bytes.allSatisfy(\.isDigit) else { return nil }
     return bytes.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
@@ -124,13 +136,11 @@ enum GoBase64 {
   /// skipped.
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
-    // Fast path: valid input usually has only Base64 characters before its last two bytes.
-    let isDigit = digitTable
-    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isDigit[Int($0)] }
-    let start = hasOnlyDigits ? max(0, bytes.count - 2) : 0
+    var start = 0
+    while start + 8 <= bytes.count, hasOnlyDigits(bytes.word(at: start)) { start += 8 }
     var digits = start
     for (offset, byte) in zip(start..., bytes[start...]) where byte != 0x0A && byte != 0x0D {
-      guard isDigit[Int(byte)] else {
+      guard byte.isLetterOrDigit || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "/") else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -154,10 +164,18 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  /// Whether each byte is in the Base64 alphabet. Comparisons are compiled to branches, which
-  /// cannot be predicted for compressed data.
-  private static let digitTable: [Bool] = (UInt8.min...UInt8.max).map {
-    $0.isLetterOrDigit || $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "/")
+  /// Returns whether all eight bytes are in the Base64 alphabet. It has no branch for each byte,
+  /// because these cannot be predicted for compressed data.
+  private static func hasOnlyDigits(_ word: UInt64) -> Bool {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let topBits = ones &* 0x80
+    /// Sets the top bit of each byte that is in the range. The bytes must be ASCII.
+    func matches(_ word: UInt64, _ first: Unicode.Scalar, _ last: Unicode.Scalar) -> UInt64 {
+      (word &+ ones &* UInt64(0x80 - first.value)) & ~(word &+ ones &* UInt64(0x7F - last.value))
+    }
+    let letters = matches(word | ones &* 0x20, "a", "z")
+    let digits = letters | matches(word, "/", "9") | matches(word, "+", "+")
+    return word & topBits == 0 && digits & topBits == topBits
   }
 }
 
