@@ -54,4 +54,15 @@ import Testing
     let shared = try #require(withTextElements(.object(pod)).object)
     for _ in 0..<2 { #expect(type.canonicalized(shared).bytes == type.canonicalized(pod).bytes) }
   }
+
+  @Test(arguments: 0..<UInt64(30))
+  func `a tree and its text lose the same nulls`(seed: UInt64) throws {
+    var generator = makeGenerator(seed: seed)
+    let type = try #require(Schema.kubernetes.type(of: .pod))
+    var pod = generator.object(type, depth: 4)
+    let container: JSONValue = ["image": seed % 2 == 0 ? .null : "a"]
+    pod.editMember("spec") { $0["initContainers"] = [container] }
+    let shared = try #require(withTextElements(.object(pod)).object)
+    for _ in 0..<2 { #expect(type.roundTripped(shared).bytes == type.roundTripped(pod).bytes) }
+  }
 }

@@ -34,6 +34,19 @@ extension JSONObject {
     return true
   }
 
+  /// Replaces the value of each member for which `replacement` returns one. Returns nil if none is
+  /// replaced, which avoids a copy.
+  func replacingValues(_ replacement: (Member) -> JSONValue?) -> JSONObject? {
+    let members = members
+    var result: [Member]?
+    for index in members.indices {
+      guard let value = members.withElement(at: index, { replacement($0) }) else { continue }
+      if result == nil { result = members }
+      result?[index].value = value
+    }
+    return result.map(JSONObject.init(distinct:))
+  }
+
   /// The object as compact JSON text.
   public var bytes: Bytes {
     var buffer = ByteBuffer(capacity: 512)
@@ -47,44 +60,53 @@ extension JSONValue {
 
   public static func number(_ number: Int64) -> JSONValue { .number(JSONNumber(number)) }
 
-  /// Returns whether the values are equal, with the same order of members and form of numbers.
+  /// Whether the value is an array or an object.
+  public var isContainer: Bool {
+    switch self {
+    case .null, .bool, .number, .string: false
+    case .array, .object: true
+    }
+  }
+
+  /// Returns whether the values are equal, with the same order of members.
   fileprivate func hasSameText(as other: JSONValue) -> Bool {
-    switch (self, other) {
-    case (.object(let left), .object(let right)):
-      let (members, others) = (left.members, right.members)
-      guard members.count == others.count else { return false }
-      if members.span.isIdentical(to: others.span) { return true }
-      return members.indices.allSatisfy {
-        members[$0].name.hasSameBytes(of: others[$0].name)
-          && members[$0].value.hasSameText(as: others[$0].value)
+    switch self {
+    case .null, .bool, .number, .string: return self == other
+    case .array(let elements):
+      guard let others = other.array, elements.count == others.count else { return false }
+      return elements.indices.allSatisfy { index in
+        elements.withElement(at: index) { element in
+          others.withElement(at: index) { element.hasSameText(as: $0) }
+        }
       }
-    case (.array(let left), .array(let right)):
-      return left.count == right.count
-        && left.indices.allSatisfy { left[$0].hasSameText(as: right[$0]) }
-    case (.number(let left), .number(let right)): return left.text.hasSameBytes(of: right.text)
-    default: return self == other
+    case .object(let object):
+      let members = object.members
+      guard let others = other.object?.members, members.count == others.count else { return false }
+      if members.span.isIdentical(to: others.span) { return true }
+      return members.indices.allSatisfy { index in
+        members.withElement(at: index) { member in
+          others.withElement(at: index) {
+            member.name.hasSameBytes(of: $0.name) && member.value.hasSameText(as: $0.value)
+          }
+        }
+      }
     }
   }
 
   /// Replaces each array element or member value for which `replacement` returns a value. Returns
   /// nil if none is replaced, which avoids a copy.
   func replacingChildren(_ replacement: (JSONValue) -> JSONValue?) -> JSONValue? {
-    var isChanged = false
     switch self {
-    case .array(var elements):
+    case .array(let elements):
+      var result: [JSONValue]?
       for index in elements.indices {
-        guard let value = replacement(elements[index]) else { continue }
-        elements[index] = value
-        isChanged = true
+        guard let value = elements.withElement(at: index, { replacement($0) }) else { continue }
+        if result == nil { result = elements }
+        result?[index] = value
       }
-      return isChanged ? .array(elements) : nil
-    case .object(var object):
-      for member in object.members {
-        guard let value = replacement(member.value) else { continue }
-        object[member.name] = value
-        isChanged = true
-      }
-      return isChanged ? .object(object) : nil
+      return result.map(JSONValue.array)
+    case .object(let object):
+      return object.replacingValues { replacement($0.value) }.map(JSONValue.object)
     case .null, .bool, .number, .string: return nil
     }
   }
@@ -95,18 +117,39 @@ extension JSONValue {
   /// The sorted value, or nil if it is already sorted. Sorted parts are not copied, so those that
   /// are held as text stay that way.
   private var sortedIfDifferent: JSONValue? {
-    guard case .object(let object) = self else { return replacingChildren { $0.sortedIfDifferent } }
-    if object.hasPassed(check: UntypedCheck.sorted.rawValue) { return Optional.none }
-    let replaced = replacingChildren { $0.sortedIfDifferent }
-    let members = (replaced?.object ?? object).members
-    let isAscending = members.indices.dropFirst().allSatisfy {
-      members[$0 - 1].name.compareBytes(to: members[$0].name) < 0
+    switch self {
+    case .null, .bool, .number, .string: Optional.none
+    case .array: replacingChildren { $0.sortedIfDifferent }
+    case .object(let object): Self.sortedIfDifferent(object).map(JSONValue.object)
     }
-    guard isAscending else {
-      let ordered = members.sorted { $0.name.compareBytes(to: $1.name) < 0 }
-      return JSONValue.object(JSONObject(distinct: ordered))
+  }
+
+  private static func sortedIfDifferent(_ object: JSONObject) -> JSONObject? {
+    if object.hasPassed(check: UntypedCheck.sorted.rawValue) { return nil }
+    let replaced = object.replacingValues { $0.value.sortedIfDifferent }
+    let members = (replaced ?? object).members
+    func precedes(_ left: Int, _ right: Int) -> Bool {
+      members.withElement(at: left) { member in
+        members.withElement(at: right) { member.name.compareBytes(to: $0.name) < 0 }
+      }
     }
-    if case .none = replaced { object.recordPassed(check: UntypedCheck.sorted.rawValue) }
+    guard members.indices.dropFirst().allSatisfy({ precedes($0 - 1, $0) }) else {
+      var positions = Array(members.indices)
+      positions.sort(by: precedes)
+      return JSONObject(distinct: positions.map { members[$0] })
+    }
+    if replaced == nil { object.recordPassed(check: UntypedCheck.sorted.rawValue) }
     return replaced
+  }
+}
+
+extension [String] {
+  /// Returns the index of the first string with the same bytes. For a few names, this is faster
+  /// than hashing.
+  public func firstIndex(withBytesOf name: String) -> Int? {
+    for index in indices where withElement(at: index, { $0.hasSameBytes(of: name) }) {
+      return index
+    }
+    return nil
   }
 }

@@ -9,6 +9,8 @@ import JSON
 struct DefaultsTree: Sendable {
   private var entries: [FieldNode] = []
 
+  fileprivate var isEmpty: Bool { entries.isEmpty }
+
   fileprivate struct FieldNode: Sendable {
     let name: String
     let isList: Bool
@@ -54,30 +56,14 @@ struct DefaultsTree: Sendable {
   @discardableResult
   func apply(to object: inout JSONObject) -> Bool {
     var isChanged = false
-    for entry in entries {
-      let present = object[entry.name]
-      if let value = entry.value, entry.isAbsent(present), present != value {
-        object[entry.name] = value
-        isChanged = true
-      }
-      guard !entry.children.entries.isEmpty else { continue }
-      if entry.isList {
-        if let elements = entry.children.applied(toEach: present) {
-          object[entry.name] = .array(elements)
-          isChanged = true
-        }
-      } else if case .object(var nested)? = entry.value == nil ? present : object[entry.name],
-        entry.children.apply(to: &nested)
-      {
-        object[entry.name] = .object(nested)
-        isChanged = true
-      }
+    for index in entries.indices {
+      if entries.withElement(at: index, { $0.apply(to: &object) }) { isChanged = true }
     }
     return isChanged
   }
 
   /// Returns the elements of a list with defaults applied, or nil if none changed.
-  private func applied(toEach list: JSONValue?) -> [JSONValue]? {
+  fileprivate func applied(toEach list: JSONValue?) -> [JSONValue]? {
     guard case .array(let elements)? = list else { return nil }
     var changed: [JSONValue]?
     for (position, element) in elements.enumerated() {
@@ -90,7 +76,27 @@ struct DefaultsTree: Sendable {
 }
 
 extension DefaultsTree.FieldNode {
-  fileprivate func isAbsent(_ value: JSONValue?) -> Bool {
+  /// Sets the defaults of this field and of those below it. Returns whether there were any.
+  fileprivate func apply(to object: inout JSONObject) -> Bool {
+    let present = object[name]
+    var isChanged = false
+    if isAbsent(present), let value, present != value {
+      object[name] = value
+      isChanged = true
+    }
+    guard !children.isEmpty else { return isChanged }
+    if isList {
+      guard let elements = children.applied(toEach: present) else { return isChanged }
+      object[name] = .array(elements)
+    } else {
+      guard case .object(var nested)? = isChanged ? value : present, children.apply(to: &nested)
+      else { return isChanged }
+      object[name] = .object(nested)
+    }
+    return true
+  }
+
+  private func isAbsent(_ value: JSONValue?) -> Bool {
     switch value {
     case nil, .null: true
     case .string(let text): text.isEmpty

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// The fields that Kubernetes always serializes: those of its Go types without `omitempty`, and
@@ -59,7 +60,7 @@ public struct AlwaysSerializedFields: Sendable {
 
   public func addMissingFields(_ object: inout JSONObject, of kind: Kind) {
     guard let type = schema.typeIndex(of: kind) else { return }
-    _ = addMissingFields(&object, type)
+    object = addingMissingFields(object, type) ?? object
   }
 
   /// Adds the missing fields to an object, based on its `apiVersion` and `kind`.
@@ -67,39 +68,30 @@ public struct AlwaysSerializedFields: Sendable {
     guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let type = schema.typeIndex(apiVersion: version, kind: kind)
     else { return }
-    _ = addMissingFields(&object, type)
+    object = addingMissingFields(object, type) ?? object
   }
 
-  /// Returns whether a field was added.
-  private func addMissingFields(_ object: inout JSONObject, _ type: Int) -> Bool {
+  /// Returns the object with its missing fields added, or nil if none was missing.
+  private func addingMissingFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
     let check = schema.types[type].cacheKey(of: .withAlwaysWrittenFields)
-    if object.hasPassed(check: check) { return false }
-    var isChanged = false
-    for nestedField in fields[type].nested {
-      guard let value = object[nestedField.name],
-        let completed = addingMissingFields(value, nestedField.layout)
-      else { continue }
-      object[nestedField.name] = completed
-      isChanged = true
+    if object.hasPassed(check: check) { return nil }
+    let (always, nested) = (fields[type].always, fields[type].nested)
+    // An object has few of the fields of its type, so its members are looked up in the type.
+    var result = object.replacingValues { member in
+      guard member.value.isContainer else { return Optional.none }
+      let index = nested.indices.first { index in
+        nested.withElement(at: index) { $0.name.hasSameBytes(of: member.name) }
+      }
+      guard let index else { return Optional.none }
+      return nested[index].layout.replacingObjects(in: member.value, addingMissingFields)
     }
-    for field in fields[type].always {
+    for field in always {
       if let existing = object[field.name], !existing.isNull || field.value.isNull { continue }
-      object[field.name] = field.value
-      isChanged = true
+      if result == nil { result = object }
+      result?[field.name] = field.value
     }
-    if !isChanged { object.recordPassed(check: check) }
-    return isChanged
-  }
-
-  /// Returns the value with its missing fields added, or nil if none was missing.
-  private func addingMissingFields(_ value: JSONValue, _ shape: NestedObjectLayout) -> JSONValue? {
-    switch (shape, value) {
-    case (.object(let type), .object(var object)):
-      return addMissingFields(&object, type) ? .object(object) : nil
-    case (.list(let element), .array), (.map(let element), .object):
-      return value.replacingChildren { addingMissingFields($0, element) }
-    case (.object, _), (.list, _), (.map, _): return nil
-    }
+    if result == nil { object.recordPassed(check: check) }
+    return result
   }
 
   // MARK: - From the schema

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Removes the empty fields that Kubernetes types omit when serialized (Go's `omitempty`), so that
@@ -69,35 +70,34 @@ public struct EmptyFieldRemover: Sendable {
     let (members, rules) = (object.members, fields[type])
     var result: [JSONObject.Member]?
     for position in members.indices {
-      guard members[position].value.mayHoldEmptyFields,
-        let index = typeSchema.index(ofField: members[position].name)
-      else {
+      let action = members.withElement(at: position) { self.action(for: $0, typeSchema, rules) }
+      if case .keep = action {
         result?.append(members[position])
         continue
       }
-      if rules[index].omitted.omits(members[position].value) {
-        if result == nil { result = Array(members[..<position]) }
-      } else if let shape = rules[index].layout,
-        let value = withoutEmptyFields(members[position].value, shape)
-      {
-        if result == nil { result = Array(members[..<position]) }
+      if result == nil { result = Array(members[..<position]) }
+      if case .replace(let value) = action {
         result?.append(JSONObject.Member(name: members[position].name, value: value))
-      } else {
-        result?.append(members[position])
       }
     }
     if result == nil { object.recordPassed(check: check) }
     return result.map(JSONObject.init(distinct:))
   }
 
-  private func withoutEmptyFields(_ value: JSONValue, _ shape: NestedObjectLayout) -> JSONValue? {
-    switch (shape, value) {
-    case (.object(let type), .object(let object)):
-      return withoutEmptyFields(object, type).map(JSONValue.object)
-    case (.list(let element), .array), (.map(let element), .object):
-      return value.replacingChildren { withoutEmptyFields($0, element) }
-    case (.object, _), (.list, _), (.map, _): return nil
+  private enum Action {
+    case keep, remove
+    case replace(JSONValue)
+  }
+
+  private func action(for member: JSONObject.Member, _ type: TypeSchema, _ rules: [FieldRule])
+    -> Action
+  {
+    guard member.value.mayHoldEmptyFields, let index = type.index(ofField: member.name) else {
+      return .keep
     }
+    if rules[index].omitted.omits(member.value) { return .remove }
+    let value = rules[index].layout?.replacingObjects(in: member.value, withoutEmptyFields)
+    return value.map(Action.replace) ?? .keep
   }
 }
 
@@ -117,15 +117,13 @@ extension EmptyFieldRemover.OmittedValue {
   }
 
   fileprivate func omits(_ value: JSONValue) -> Bool {
-    switch (self, value) {
-    case (.nothing, _): false
-    case (_, .null): true
-    case (.text, .string(let text)): text.utf8.isEmpty
-    case (.number, .number(let number)): number.int64 == 0
-    case (.flag, .bool(let flag)): !flag
-    case (.list, .array(let elements)): elements.isEmpty
-    case (.map, .object(let entries)): entries.isEmpty
-    case (.null, _), (.text, _), (.number, _), (.flag, _), (.list, _), (.map, _): false
+    switch value {
+    case .null: self != .nothing
+    case .string(let text): self == .text && text.utf8.isEmpty
+    case .number(let number): self == .number && number.int64 == 0
+    case .bool(let flag): self == .flag && !flag
+    case .array(let elements): self == .list && elements.isEmpty
+    case .object(let entries): self == .map && entries.isEmpty
     }
   }
 }

@@ -1,3 +1,5 @@
+import JSON
+
 /// The location of nested objects within a value, with their types as indices into the schema, so
 /// that per-write traversals need no name lookups.
 indirect enum NestedObjectLayout: Sendable {
@@ -18,6 +20,23 @@ indirect enum NestedObjectLayout: Sendable {
       guard let shape = NestedObjectLayout(element, typeIndices) else { return nil }
       self = .map(shape)
     case .string, .bytes, .int32, .int64, .double, .boolean, .any: return nil
+    }
+  }
+
+  /// Replaces each nested object for which `replacement`, given the index of its type, returns one.
+  /// Returns nil if none is replaced.
+  func replacingObjects(in value: JSONValue, _ replacement: (JSONObject, Int) -> JSONObject?)
+    -> JSONValue?
+  {
+    switch self {
+    case .object(let type):
+      return value.object.flatMap { replacement($0, type) }.map(JSONValue.object)
+    case .list(let element):
+      guard case .array = value else { return nil }
+      return value.replacingChildren { element.replacingObjects(in: $0, replacement) }
+    case .map(let element):
+      guard case .object = value else { return nil }
+      return value.replacingChildren { element.replacingObjects(in: $0, replacement) }
     }
   }
 

@@ -53,8 +53,8 @@ public struct Schema: Sendable {
 /// A check that needs no type, whose success is cached on shared JSON subtrees. The numbers are
 /// above those of `TypeSchema.cacheKey`.
 enum UntypedCheck: UInt16 {
-  case canonical = 0xFFFE
-  case sorted
+  case canonical = 0xFFFD
+  case sorted, withoutNulls
 }
 
 /// One type of an API.
@@ -140,13 +140,8 @@ public final class TypeSchema: Sendable {
 
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
-  /// Returns an index into `fields`. For so few names, a linear search is faster than hashing.
-  func index(ofField name: String) -> Int? {
-    let fieldNames = fieldNames
-    let names = fieldNames.span
-    for index in names.indices where names[index].hasSameBytes(of: name) { return index }
-    return nil
-  }
+  /// Returns an index into `fields`.
+  func index(ofField name: String) -> Int? { fieldNames.firstIndex(withBytesOf: name) }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {

@@ -59,15 +59,9 @@ private struct FormattedStringRewriter {
   let canonicalForm: (FormattedStringType, String) -> String?
 
   func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
-    var result: JSONObject?
-    for member in object.members {
-      guard let field = type.field(member.name),
-        let value = applied(to: member.value, field.type)
-      else { continue }
-      result = result ?? object
-      result?[member.name] = value
+    object.replacingValues { member in
+      type.field(member.name).flatMap { applied(to: member.value, $0.type) }
     }
-    return result
   }
 
   private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue? {
@@ -101,7 +95,10 @@ extension JSONObject {
   /// Returns whether a member may not be in canonical form. Most objects have none, and then skip
   /// the typed traversal. `name` is the field that contains this object.
   fileprivate func mayBeNonCanonical(under name: String) -> Bool {
-    members.contains { $0.value.mayBeNonCanonical(named: $0.name, under: name) }
+    let members = members
+    return members.indices.contains { index in
+      members.withElement(at: index) { $0.value.mayBeNonCanonical(named: $0.name, under: name) }
+    }
   }
 }
 
@@ -120,7 +117,8 @@ extension JSONValue {
 
   fileprivate func mayBeNonCanonical(named name: String, under parent: String) -> Bool {
     func mayBeQuantity() -> Bool {
-      Self.quantityFields.contains { $0.hasSameBytes(of: name) || $0.hasSameBytes(of: parent) }
+      Self.quantityFields.firstIndex(withBytesOf: name) != nil
+        || Self.quantityFields.firstIndex(withBytesOf: parent) != nil
     }
     switch self {
     case .null, .bool: return false
@@ -133,6 +131,10 @@ extension JSONValue {
         Quantity(text).map({ !$0.description.hasSameBytes(of: text) }) == true
       {
         return true
+      }
+      // A long text is usually Base64, which this faster scan accepts.
+      if bytes.count > 256, Array(bytes).endOfUnescapedASCII(from: 0) == bytes.count {
+        return false
       }
       return bytes.span.containsAny { $0 == 0x0A || $0 == 0x0D }
     case .array(let entries) where name == "managedFields" && parent == "metadata":

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// Handles nulls as Kubernetes' typed decoders do. Every path that accepts an object from a user
@@ -73,10 +74,17 @@ private struct NullRemover {
 extension JSONValue {
   fileprivate var containsNull: Bool {
     switch self {
-    case .null: true
-    case .bool, .number, .string: false
-    case .array(let elements): elements.contains(where: \.containsNull)
-    case .object(let object): object.members.contains { $0.value.containsNull }
+    case .null: return true
+    case .bool, .number, .string: return false
+    case .array(let elements): return elements.contains(where: \.containsNull)
+    case .object(let object):
+      if object.hasPassed(check: UntypedCheck.withoutNulls.rawValue) { return false }
+      let members = object.members
+      let hasNull = members.indices.contains { index in
+        members.withElement(at: index) { $0.value.containsNull }
+      }
+      if !hasNull { object.recordPassed(check: UntypedCheck.withoutNulls.rawValue) }
+      return hasNull
     }
   }
 }

@@ -59,21 +59,9 @@ public struct SchemaValidator {
   }
 
   private mutating func checkMembers(of object: JSONObject, _ type: TypeSchema) {
-    for member in object.members {
-      let field = type.field(member.name)
-      // Most values are plain strings, which need no path.
-      if let field, case .string = field.type, case .string = member.value,
-        onlyDecodes || field.allowed.isEmpty
-      {
-        continue
-      }
-      path.append(.field(member.name))
-      if let field {
-        check(member.value, field.type, FieldLocation(type: type, field: field))
-      } else if !onlyDecodes {
-        report(.unknownField(strictPath: strictPath))
-      }
-      path.removeLast()
+    let members = object.members
+    for index in members.indices {
+      members.withElement(at: index) { check($0, of: type) }
       if problems.count >= problemsMax { return }
     }
     guard requiresFields else { return }
@@ -81,6 +69,29 @@ public struct SchemaValidator {
       path.append(.field(field.name))
       report(.missing(expected: expectedTypeDescription(field.type)))
       path.removeLast()
+    }
+  }
+
+  private mutating func check(_ member: JSONObject.Member, of type: TypeSchema) {
+    let field = type.field(member.name)
+    if let field, isPlainScalar(member.value, field.type, of: field) { return }
+    path.append(.field(member.name))
+    if let field {
+      check(member.value, field.type, FieldLocation(type: type, field: field))
+    } else if !onlyDecodes {
+      report(.unknownField(strictPath: strictPath))
+    }
+    path.removeLast()
+  }
+
+  /// Returns whether the value is valid because of its JSON type alone. Most values are, and need
+  /// no path.
+  private func isPlainScalar(_ value: JSONValue, _ type: FieldType, of field: FieldSchema) -> Bool {
+    switch type {
+    case .string: if case .string = value { onlyDecodes || field.allowed.isEmpty } else { false }
+    case .boolean: value.bool != nil
+    case .int32, .int64: value.int64.flatMap { Int32(exactly: $0) } != nil
+    case .bytes, .double, .any, .object, .list, .map: false
     }
   }
 
@@ -106,7 +117,8 @@ public struct SchemaValidator {
         if problems.count >= problemsMax { return }
       }
     case (.map(let element), .object(let entries)):
-      for member in entries.members {
+      for member in entries.members where !isPlainScalar(member.value, element, of: location.field)
+      {
         path.append(.key(member.name))
         check(member.value, element, location)
         path.removeLast()
