@@ -57,6 +57,40 @@ import Testing
     check(pod, walker.mergeSchemas.mergeSchema(of: .pod))
   }
 
+  /// Returns the value with some of its parts replaced, so that the structure is often the same.
+  private func varied(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
+    if random.randomBelow(12) == 0 { return randomValue(depth: 0, &random) }
+    if let elements = value.array { return .array(elements.map { varied($0, &random) }) }
+    guard let object = value.object else { return value }
+    return .object(
+      JSONObject(object.members.map { .init(name: $0.name, value: varied($0.value, &random)) }))
+  }
+
+  @Test(arguments: [Kind.pod, .deployment, .statefulSet, .service, .node], 0..<UInt64(20))
+  func `a create has the same fields with and without the cache`(kind: Kind, seed: UInt64) {
+    var random = PRNG(seed: seed)
+    let table = MergeSchemaTable.kubernetes
+    let zero = table.zeroObject(of: kind)
+    var spec = randomValue(depth: 2, &random).object ?? JSONObject()
+    spec["template"] = ["spec": randomValue(depth: 2, &random)]
+    spec["serviceName"] = "a"
+    spec["podCIDRs"] = ["a", "b"]
+    for base in [JSONValue.object(spec), zero["spec"] ?? .null] {
+      for _ in 0..<30 {
+        var object = JSONObject()
+        object["spec"] = varied(base, &random)
+        object["metadata"] = randomValue(depth: 1, &random)
+        let expected = FieldComparison(
+          from: zero, to: object, table.mergeSchema(of: kind), FieldWalker(mergeSchemas: table))
+        for _ in 0..<2 {
+          let comparison = FieldComparison(creating: object, of: kind)
+          #expect(comparison == expected)
+          #expect(comparison.changed.compactJSON.bytes == expected.changed.json.bytes)
+        }
+      }
+    }
+  }
+
   @Test(arguments: 0..<UInt64(50))
   func `metadata in serialized form needs no second normalization`(seed: UInt64) {
     var random = PRNG(seed: seed)

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// The fields that a write changes or removes (structured-merge-diff Compare).
 struct FieldComparison: Equatable {
@@ -22,6 +23,20 @@ struct FieldComparison: Equatable {
     rest.changed = changed.removing(excluded)
     rest.removed = removed.removing(excluded)
     return rest
+  }
+
+  func union(_ other: FieldComparison) -> FieldComparison {
+    var both = self
+    both.changed = changed.union(other.changed)
+    both.removed = removed.union(other.removed)
+    return both
+  }
+
+  /// An equal comparison, for one whose changed fields are written many times.
+  var withCachedText: FieldComparison {
+    var cached = self
+    cached.changed = changed.withCachedText
+    return cached
   }
 
   func keepingOnly(_ included: FieldSet) -> FieldComparison {
@@ -136,12 +151,10 @@ private struct ValueComparer {
       positions.sort { members[$0].name.compareBytes(to: members[$1].name) < 0 }
       for position in positions {
         let member = members[position]
-        var children = FieldSet()
-        switch member.value {
-        case .null, .bool, .number, .string: break
-        case .array, .object:
-          children = addedFields(below: member.value, fields?.mergeSchema(of: member.name) ?? rest)
-        }
+        let children =
+          member.value.isContainer
+          ? addedFields(below: member.value, fields?.mergeSchema(of: member.name) ?? rest)
+          : FieldSet()
         nodes.append(FieldSet.Node(.field(member.name), isMember: true, children: children))
       }
     case (.elements(let keys, let shape), .array(let values)):

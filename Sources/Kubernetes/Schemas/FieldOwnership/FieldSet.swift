@@ -8,6 +8,14 @@ public import JSON
 public struct FieldSet: Hashable, Sendable {
   /// The non-empty nodes, sorted by element.
   private(set) var nodes: [Node]
+  /// The nodes in `fieldsV1` form, if they are cached. A class keeps the set small.
+  private var cachedText: CachedText?
+
+  private final class CachedText: Sendable {
+    let bytes: Bytes
+
+    init(_ bytes: Bytes) { self.bytes = bytes }
+  }
 
   struct Node: Hashable, Sendable {
     var element: PathElement
@@ -71,6 +79,10 @@ public struct FieldSet: Hashable, Sendable {
     }
     self = set
   }
+
+  public static func == (left: FieldSet, right: FieldSet) -> Bool { left.nodes == right.nodes }
+
+  public func hash(into hasher: inout Hasher) { hasher.combine(nodes) }
 
   public var isEmpty: Bool { nodes.isEmpty }
 
@@ -233,13 +245,31 @@ extension FieldSet {
   func write(into buffer: inout ByteBuffer, isMember: Bool = false) {
     buffer.write(UInt8(ascii: "{"))
     if isMember && !isEmpty { buffer.write(#"".":{},"#) }
+    if let cachedText { buffer.write(cachedText.bytes) } else { writeNodes(into: &buffer) }
+    buffer.write(UInt8(ascii: "}"))
+  }
+
+  private func writeNodes(into buffer: inout ByteBuffer) {
     for index in nodes.indices {
       if index > 0 { buffer.write(UInt8(ascii: ",")) }
-      nodes[index].element.writeMemberName(into: &buffer)
-      buffer.write(UInt8(ascii: ":"))
-      nodes[index].children.write(into: &buffer, isMember: nodes[index].isMember)
+      nodes.withElement(at: index) { node in
+        node.element.writeMemberName(into: &buffer)
+        buffer.write(UInt8(ascii: ":"))
+        node.children.write(into: &buffer, isMember: node.isMember)
+      }
     }
-    buffer.write(UInt8(ascii: "}"))
+  }
+
+  /// An equal set that holds the text of each node's children. Set operations keep the children
+  /// that they do not change, so their results are also written faster.
+  var withCachedText: FieldSet {
+    var set = self
+    for index in nodes.indices {
+      var buffer = ByteBuffer()
+      nodes[index].children.writeNodes(into: &buffer)
+      set.nodes[index].children.cachedText = CachedText(buffer.take())
+    }
+    return set
   }
 
   /// Parses a `fieldsV1`. Throws for input that Kubernetes' decoder rejects.

@@ -18,7 +18,8 @@ final class FieldSetEdit {
     return buffer.take()
   }()
 
-  private static let cache = Guarded(ResultCache())
+  private typealias Cache = FieldSetCache<JSONObject>
+  private static let cache = Guarded(Cache(totalKeyBytesMax: 128 << 10))
 
   init(removing removed: FieldSet, adding added: FieldSet = FieldSet()) {
     self.removed = removed
@@ -38,26 +39,10 @@ final class FieldSetEdit {
 
   /// Returns the text of the edit and of the `fieldsV1`, or nil if it is too long to cache.
   private func cacheKey(for stored: JSONObject) -> Bytes? {
-    guard text.count <= ResultCache.keyBytesMax else { return nil }
+    guard text.count <= Cache.keyBytesMax else { return nil }
     var buffer = ByteBuffer(capacity: text.count + 512)
     buffer.write(text)
     JSONValue.object(stored).write(into: &buffer)
-    return buffer.count <= ResultCache.keyBytesMax ? buffer.take() : nil
-  }
-}
-
-/// The results of recent edits. It is emptied when it is full.
-private struct ResultCache: Sendable {
-  static let keyBytesMax = 16 << 10
-  /// The limit for all keys together. The length of a result is proportional to that of its key.
-  private static let totalKeyBytesMax = 128 << 10
-
-  private(set) var results: [Bytes: JSONObject] = [:]
-  private var totalKeyBytes = 0
-
-  mutating func insert(_ result: JSONObject, for key: Bytes) {
-    if totalKeyBytes + key.count > Self.totalKeyBytesMax { self = ResultCache() }
-    totalKeyBytes += key.count
-    results[key] = result
+    return buffer.count <= Cache.keyBytesMax ? buffer.take() : nil
   }
 }

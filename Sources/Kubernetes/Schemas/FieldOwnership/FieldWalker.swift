@@ -16,13 +16,21 @@ struct FieldWalker: Sendable {
 
   /// Returns the schemas of a value's children, or nil if the value is atomic.
   func childSchemas(_ shape: MergeSchema, _ value: JSONValue) -> ChildSchemas? {
-    switch (shape, value) {
-    case (.fields(let index), .object): .members(mergeSchemas[index], of: .unknown)
-    case (.map(let element), .object): .members(nil, of: element)
-    case (.unknown, .object): .members(nil, of: .unknown)
-    case (.set, .array): .elements(keys: nil, of: .leaf(.scalar))
-    case (.list(let keys, let element), .array): .elements(keys: keys, of: element)
-    case (.leaf, _), (.fields, _), (.map, _), (.set, _), (.list, _), (.unknown, _): nil
+    switch value {
+    case .null, .bool, .number, .string: nil
+    case .object:
+      switch shape {
+      case .fields(let index): .members(mergeSchemas[index], of: .unknown)
+      case .map(let element): .members(nil, of: element)
+      case .unknown: .members(nil, of: .unknown)
+      case .leaf, .set, .list: nil
+      }
+    case .array:
+      switch shape {
+      case .set: .elements(keys: nil, of: .leaf(.scalar))
+      case .list(let keys, let element): .elements(keys: keys, of: element)
+      case .leaf, .fields, .map, .unknown: nil
+      }
     }
   }
 

@@ -62,9 +62,7 @@ extension ManagedFields {
         let manager = FieldManager(
           name: ManagedFields.beforeFirstApply, operation: .update,
           apiVersion: manager.apiVersion, subresource: manager.subresource)
-        managed.updateOwnership(
-          by: manager, from: walker.mergeSchemas.zeroObject(of: kind), to: stripped, of: kind,
-          at: now)
+        managed.updateOwnership(by: manager, from: nil, to: stripped, of: kind, at: now)
       }
       self.managed = managed
     }

@@ -40,9 +40,7 @@ extension ManagedFields {
       new.editMember("metadata") { $0["managedFields"] = nil }
     }
     guard isTracked else { return }
-    let isChanged = managed.updateOwnership(
-      by: manager, from: old ?? MergeSchemaTable.forKind(kind).zeroObject(of: kind), to: new,
-      of: kind, at: now)
+    let isChanged = managed.updateOwnership(by: manager, from: old, to: new, of: kind, at: now)
     // Unchanged managed fields keep their original JSON.
     let recorded = !isChanged && isKept ? provided : managed.json
     new.editMember("metadata") { metadata in
@@ -66,17 +64,17 @@ extension ManagedFields {
     return (try? ManagedFields(live, isStored: true)) ?? ManagedFields()
   }
 
-  /// Updates ownership for a write, ignoring both objects' `managedFields`. Returns false if
-  /// nothing changed.
+  /// Updates ownership for a write, ignoring both objects' `managedFields`. `old` is nil for a
+  /// create. Returns false if nothing changed.
   @discardableResult mutating func updateOwnership(
-    by manager: FieldManager, from old: JSONObject, to new: JSONObject, of kind: Kind,
+    by manager: FieldManager, from old: JSONObject?, to new: JSONObject, of kind: Kind,
     at now: WallTime
   ) -> Bool {
     let comparison = Self.comparison(from: old, to: new, of: kind, manager.subresource)
     guard !comparison.isEmpty else { return false }
-    let affected = comparison.changed.union(comparison.removed)
     let acquired = comparison.changed.subtracting(Self.unowned)
     let writerIndex = acquired.isEmpty ? nil : entryIndex(of: manager)
+    let affected = entries.isEmpty ? FieldSet() : comparison.changed.union(comparison.removed)
     let removal = FieldSetEdit(removing: affected)
     for index in entries.indices where index != writerIndex { entries[index].apply(removal) }
     if let writerIndex {
@@ -92,12 +90,15 @@ extension ManagedFields {
 
   /// Compares two objects, ignoring the fields that a write through the subresource cannot change.
   static func comparison(
-    from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
+    from old: JSONObject?, to new: JSONObject, of kind: Kind, _ subresource: String
   ) -> FieldComparison {
-    let shapes = MergeSchemaTable.forKind(kind)
-    let comparison = FieldComparison(
-      from: old, to: new, shapes.mergeSchema(of: kind), FieldWalker(mergeSchemas: shapes)
-    ).removing(Self.managedFieldsPath)
+    let all = old.map { old in
+      let shapes = MergeSchemaTable.forKind(kind)
+      return FieldComparison(
+        from: old, to: new, shapes.mergeSchema(of: kind), FieldWalker(mergeSchemas: shapes))
+    }
+    let comparison = (all ?? FieldComparison(creating: new, of: kind))
+      .removing(Self.managedFieldsPath)
     switch subresource {
     case "status": return comparison.removing(SubresourceMetadata.fieldsUnownedByStatus(of: kind))
     case "", "scale": return kind.hasStatus ? comparison.removing(Self.statusPath) : comparison

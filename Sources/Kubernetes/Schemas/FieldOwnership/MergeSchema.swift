@@ -71,10 +71,7 @@ struct MergeSchemaTable: Sendable {
       guard indices.isEmpty else {
         return indices[ByteComparedString(name)].map { mergeSchemas[$0] }
       }
-      for index in names.indices where names[index].hasSameBytes(of: name) {
-        return mergeSchemas[index]
-      }
-      return nil
+      return names.firstIndex(withBytesOf: name).map { mergeSchemas[$0] }
     }
   }
 
