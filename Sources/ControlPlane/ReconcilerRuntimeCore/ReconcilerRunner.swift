@@ -62,8 +62,9 @@ struct ReconcilerRunner: Sendable {
     election = reconciler.electsLeader ? .waiting(until: nil) : nil
   }
 
-  private func canStartReconcile(commitsMax: Int) -> Bool {
-    isActive && queue.depth > 0 && inFlight < commitsMax
+  private mutating func canStartReconcile(commitsMax: Int) -> Bool {
+    guard isActive, inFlight < commitsMax else { return false }
+    return queue.depth > 0
   }
 
   mutating func isQueueingAllKeys() -> Bool {
@@ -89,7 +90,8 @@ struct ReconcilerRunner: Sendable {
     if let deadline = election?.nextDeadline { deadlines.append(deadline) }
     if let deadline = queue.nextDue { deadlines.append(deadline) }
     // Wake up immediately if keys are still to be queued, or are left in the queue.
-    if isQueueingAllKeys() || canStartReconcile(commitsMax: commitsMax) { deadlines.append(now) }
+    if isQueueingAllKeys() { deadlines.append(now) }
+    if canStartReconcile(commitsMax: commitsMax) { deadlines.append(now) }
   }
 
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
