@@ -162,6 +162,8 @@ extension ControlComponent {
         lease = leaseID
       }
       run.steps.removeFirst()
+      // An empty slice would retain all steps until the last response arrives.
+      if run.steps.isEmpty { run.steps = [] }
       if case .bind(let pod, _)? = step.intents.first {
         recordCrashAttribution(.key(pod.key), in: index)
       } else {
