@@ -31,7 +31,7 @@ struct AssignedPod {
   }
 
   /// The node's name, or empty while the pod is only assumed.
-  var node: String { pod.indexFields.node }
+  var node: String { pod.pod?.node ?? "" }
 
   func isEquivalent(_ other: AssignedPod) -> Bool {
     node == other.node && requirements == other.requirements && priority == other.priority
