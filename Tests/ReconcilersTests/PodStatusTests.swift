@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import ReconcilerKit
@@ -43,6 +44,29 @@ import Testing
       ])
     #expect(pod.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:11Z")
     #expect(scenario.committed.count == 1)
+  }
+
+  @Test(arguments: 0..<4) func `ignored changes leave the status up to date`(seed: Int) throws {
+    var random = PRNG(seed: UInt64(seed))
+    var scenario = scenario()
+    let changes: [(path: [String], values: [JSONValue])] = [
+      (["metadata", "labels", "a"], ["1", "2"]),
+      (["metadata", "generation"], [1, 2]),
+      (["spec", "readinessGates"], [[], [["conditionType": "example.com/gate"]]]),
+      (["status", "phase"], ["Pending", "Running"]),
+    ]
+    for _ in 0..<60 {
+      if random.randomBelow(3) == 0 {
+        let revision = try #require(scenario.view[desired]).modRevision
+        scenario.put(actual, podReport("Running", ready: "True", revision: revision, running: true))
+      } else {
+        let change = changes[random.randomBelow(changes.count)]
+        let pod = JSONValue.object(try #require(scenario.pod("p")).json)
+        scenario.put(pod.setting(change.path, change.values[random.randomBelow(2)]))
+      }
+      scenario.runUntilIdle()
+      #expect(scenario.plan(PodStatusReconciler(), .key(actual)) == .nothing)
+    }
   }
 
   @Test func `a pod that was never ready is unready since its start`() {

@@ -25,9 +25,16 @@ public struct PodStatusReconciler: Reconciler {
       guard key.kind == .pod, let pod = new, let node = pod.pod?.node, !node.isEmpty else {
         return []
       }
+      if let old, Self.keepsStatus(from: old, to: pod) { return [] }
       return Self.existingReportKeys(node: node, uid: pod.meta.uid, in: view)
     case .actualPod: return new == nil ? [] : [.key(object.key)]
     case .desiredPod(let node, let uid):
+      // An update matters only once the node has reported that it has seen it.
+      if old != nil, let new, let report = view[.actualPod(node: node, uid: uid)],
+        !Self.hasSeen(new, accordingTo: report)
+      {
+        return []
+      }
       return Self.existingReportKeys(node: node, uid: uid, in: view)
     case .heartbeat(let node):
       // Heartbeat renewals cause no write, so this change means that the node has become
@@ -37,6 +44,20 @@ public struct PodStatusReconciler: Reconciler {
       }
     default: return []
     }
+  }
+
+  /// Returns whether a change of a pod, usually of its labels or annotations, leaves its merged
+  /// status as it is.
+  private static func keepsStatus(from old: StoredObject, to new: StoredObject) -> Bool {
+    let (before, after) = (old.meta, new.meta)
+    return before.uid == after.uid && before.generation == after.generation
+      && !before.isBeingDeleted && !after.isBeingDeleted
+      && CoreV1.Pod(old).status == CoreV1.Pod(new).status
+      && CoreV1.Pod(old).spec == CoreV1.Pod(new).spec
+  }
+
+  private static func hasSeen(_ desired: StoredObject, accordingTo report: StoredObject) -> Bool {
+    report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
   }
 
   /// A report that does not exist yet is queued when it arrives.
@@ -62,7 +83,7 @@ public struct PodStatusReconciler: Reconciler {
     }
     let isCurrent =
       pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
-      && report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
+      && Self.hasSeen(desired, accordingTo: report)
       && CoreV1.Pod(desired).spec == CoreV1.Pod(pod).spec
       && desired.meta.isBeingDeleted == pod.meta.isBeingDeleted
     return Self.planStatusMerge(
@@ -105,8 +126,7 @@ public struct PodStatusReconciler: Reconciler {
   private static func hasPodFullyTerminated(_ report: StoredObject, _ desired: StoredObject) -> Bool
   {
     guard desired.meta.isBeingDeleted, report.pod?.isTerminal == true,
-      report.json["hasMounts"] != true,
-      let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision
+      report.json["hasMounts"] != true, hasSeen(desired, accordingTo: report)
     else { return false }
     return CoreV1.Pod(report).status.allContainerStatuses.allSatisfy { $0.state.running == nil }
   }
