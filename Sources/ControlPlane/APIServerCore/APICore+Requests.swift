@@ -23,15 +23,16 @@ extension APICore {
     runRequestHandlers(RequestState(id: id, request: request, info: info, arrived: now))
   }
 
-  mutating func removeRequest(_ id: RequestID) {
-    exchanges[id] = nil
+  /// Removes a request from all tables, and returns its warnings.
+  @discardableResult
+  mutating func removeRequest(_ id: RequestID) -> [String] {
     if !waiting.isEmpty { waiting[id] = nil }
     if !waitDeadlines.isEmpty { waitDeadlines[id] = nil }
+    return exchanges.removeValue(forKey: id)?.warnings ?? []
   }
 
   mutating func respond(_ id: RequestID, _ response: APIResponse) {
-    let warnings = exchanges[id]?.warnings ?? []
-    removeRequest(id)
+    let warnings = removeRequest(id)
     sendFinalResponse(id, response, warnings)
   }
 
@@ -121,14 +122,12 @@ extension APICore {
     where cache.isLoadingHistory && !watchDispatcher.canStart(plan, in: cache):
       awaitingWatchHistory.append(id)
     case .watch(var plan):
-      plan.warnings = exchanges[id]?.warnings ?? []
-      removeRequest(id)
+      plan.warnings = removeRequest(id)
       emit(watchDispatcher.openWatch(id, plan, in: cache, now: now))
       // A server that is shutting down has already stopped its other watches.
       if isStopping { emit(watchDispatcher.endAllWatches()) }
     case .list(var stream):
-      stream.warnings = exchanges[id]?.warnings ?? []
-      removeRequest(id)
+      stream.warnings = removeRequest(id)
       lists.open(id, stream)
       sendNextResponseBatch(of: id)
     case .forward(let request):
@@ -288,8 +287,8 @@ extension APICore {
       lease = held
     }
     var request = commit.transaction.txnRequest(eventLease: lease)
-    request.apiUser = Bytes(exchanges[id]?.user?.name ?? "")
-    request.client = exchanges[id]?.clientName ?? Bytes()
+    (request.apiUser, request.client) =
+      exchanges[id].map { (Bytes($0.user?.name ?? ""), $0.clientName) } ?? (Bytes(), Bytes())
     let ticket = pipeline.rebaseSharedUpdates(&request, of: commit.transaction, in: cache.view)
     callStore(.txn(request), for: .commit(id, commit, ticket))
   }

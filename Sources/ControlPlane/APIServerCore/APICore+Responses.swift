@@ -9,11 +9,11 @@ extension APICore {
   mutating func finalizeResponse(_ effect: consuming Effect) -> Effect {
     switch consume effect {
     case .respond(let id, var response):
-      addResponseFields(flows.finishRequest(id), of: id, to: &response.fields)
+      response.fields.append(auditID: audit?.auditID(of: id), flow: flows.finishRequest(id))
       audit?.recordResponse(id, response, at: now.wall)
       return .respond(id, response)
     case .head(let id, let status, var fields):
-      addResponseFields(flows.responseHeaders(of: id), of: id, to: &fields)
+      fields.append(auditID: audit?.auditID(of: id), flow: flows.responseHeaders(of: id))
       audit?.recordResponseStart(id, APIResponse(status, fields), at: now.wall)
       return .head(id, status, fields)
     case .body(let id, let bytes, let isLast):
@@ -47,7 +47,7 @@ extension APICore {
   mutating func handOverToShell(_ id: RequestID, adding fields: HeaderFields) {
     removeRequest(id)
     var fields = fields
-    addResponseFields(flows.finishRequest(id), of: id, to: &fields)
+    fields.append(auditID: audit?.auditID(of: id), flow: flows.finishRequest(id))
     emit(.handOver(id, fields))
   }
 
@@ -64,11 +64,11 @@ extension APICore {
     audit?.recordArrival(id, request, at: now.wall)
     audit?.recordResponse(id, response, at: now.wall)
   }
+}
 
-  private func addResponseFields(
-    _ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields
-  ) {
-    if let auditID = audit?.auditID(of: id) { fields.append("audit-id", Bytes(auditID)) }
-    for field in flow ?? HeaderFields() { fields.append(field) }
+extension HeaderFields {
+  fileprivate mutating func append(auditID: String?, flow: HeaderFields?) {
+    if let auditID { append("audit-id", Bytes(auditID)) }
+    for field in flow ?? HeaderFields() { append(field) }
   }
 }
