@@ -4,11 +4,19 @@ import Objects
 
 /// The warnings about fields that Kubernetes' schema has and Keelson does not implement.
 enum UnsupportedFields {
-  /// A path in a spec, where `[]` stands for each element of a list, and the effect of setting it.
-  private typealias Row = (path: [Substring], effect: String)
+  /// A path in a spec, and the effect of setting it.
+  private typealias Row = (path: [Step], effect: String)
+  /// A field name, and whether the path continues in each element of that list.
+  private typealias Step = (name: String, isList: Bool)
 
+  /// In `paths`, `[]` stands for each element of a list.
   private static func fieldsWithEffect(_ paths: [String], _ effect: String) -> [Row] {
-    paths.map { ($0.split(byte: "."), effect) }
+    paths.map { path in
+      let steps = path.split(byte: ".").map { step -> Step in
+        step.hasSuffix("[]") ? (String(step.dropLast(2)), true) : (String(step), false)
+      }
+      return (steps, effect)
+    }
   }
 
   private static let ignored = "it has no effect"
@@ -81,17 +89,17 @@ enum UnsupportedFields {
   }
 
   private static func warnings(
-    _ value: JSONValue?, _ path: ArraySlice<Substring>, at fieldPath: @autoclosure () -> String,
+    _ value: JSONValue?, _ path: ArraySlice<Step>, at fieldPath: @autoclosure () -> String,
     _ effect: String
   ) -> [String] {
-    guard let value, ![.null, false, [:], []].contains(value) else { return [] }
-    guard let step = path.first else {
-      return ["\(fieldPath()): not supported by Keelson; \(effect)"]
+    guard let value else { return [] }
+    guard let (name, isList) = path.first else {
+      let isUnset = [.null, false, [:], []].contains(value)
+      return isUnset ? [] : ["\(fieldPath()): not supported by Keelson; \(effect)"]
     }
-    guard step.hasSuffix("[]") else {
-      return warnings(value[String(step)], path.dropFirst(), at: "\(fieldPath()).\(step)", effect)
+    guard isList else {
+      return warnings(value[name], path.dropFirst(), at: "\(fieldPath()).\(name)", effect)
     }
-    let name = String(step.dropLast(2))
     return (value[name]?.array ?? []).enumerated().flatMap { index, element in
       warnings(element, path.dropFirst(), at: "\(fieldPath()).\(name)[\(index)]", effect)
     }
