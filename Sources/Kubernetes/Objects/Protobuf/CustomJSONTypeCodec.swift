@@ -39,6 +39,9 @@ enum CustomJSONTypeCodec {
         return .null
       }
     }
+    // Most of these values are managed fields that a client returns unchanged, so they are only
+    // compared. The text is copied, because `raw` can be part of a much larger buffer.
+    if let object = JSONObject(compactText: Bytes(raw.array)) { return .object(object) }
     do throws(JSONError) {
       return try JSONValue(parsing: raw, options: JSONOptions(limitsCombiningMarks: true))
     } catch {

@@ -15,60 +15,62 @@ struct MessageDecoder {
   func decodeObject(_ bytes: Bytes, _ type: TypeSchema) throws(ProtobufObjectError) -> JSONObject {
     guard depth < ProtobufReader.depthMax else { throw .tooDeep }
     guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
-    var found: [String: JSONValue] = [:]
+    var found = [JSONValue?](repeating: .none, count: type.fields.count)
     do throws(ProtobufError) { try decodeFields(bytes, type.fieldTable, into: &found) } catch {
       throw .malformed(error)
     }
-    var object = JSONObject()
-    for field in type.fields {
-      if let value = found[field.name] {
+    var members: [JSONObject.Member] = []
+    members.reserveCapacity(min(found.count, 8))
+    for (index, field) in type.fields.enumerated() {
+      if let value = found[index].take() {
         if field.isPointer || !field.omitsEmpty || !isEmpty(value, field) {
-          object[field.name] = value
+          members.append(.init(name: field.name, value: value))
         }
       } else if let value = try valueForMissingField(field) {
-        object[field.name] = value
+        members.append(.init(name: field.name, value: value))
       }
     }
-    return object
+    return JSONObject(distinct: members)
   }
 
   // MARK: - Fields
 
-  /// Reads the fields of a message into `found`. Values that JSON cannot represent become null, and
-  /// invalid input throws a protobuf error.
+  /// Reads the fields of a message into `found`, which has an element for each field of the type.
+  /// Values that JSON cannot represent become null, and invalid input throws a protobuf error.
   private func decodeFields(
-    _ bytes: Bytes, _ table: MessageFieldTable, into found: inout [String: JSONValue]
+    _ bytes: Bytes, _ table: MessageFieldTable, into found: inout [JSONValue?]
   ) throws(ProtobufError) {
     var reader = ProtobufReader(bytes)
     while let tag = try reader.nextField() {
-      switch table.slots[tag.number] {
+      switch table[tag.number] {
       case nil: try reader.skip(tag)
       case .inlined(let inner)?: try decodeFields(try reader.readBytes(tag), inner, into: &found)
-      case .field(let field)?:
+      case .field(let field, let index)?:
         switch field.type {
         case .list(let element) where field.wireType == nil:
-          let value = try decodeValue(element, tag, &reader)
-          var elements = found.removeValue(forKey: field.name)?.array ?? []
+          let value = try decodeValue(element, in: field, tag, &reader)
+          var elements = found[index].take()?.array ?? []
           elements.append(value)
-          found[field.name] = .array(elements)
+          found[index] = .array(elements)
         case .list:
-          found[field.name] = .array(try decodeStringList(try reader.readBytes(tag)))
+          found[index] = .array(try decodeStringList(try reader.readBytes(tag)))
         case .map(let element):
           let entry = try decodeMapEntry(
-            try reader.readBytes(tag), element, isWrapped: field.wireType != nil)
-          var entries = found.removeValue(forKey: field.name)?.object ?? JSONObject()
+            try reader.readBytes(tag), element, in: field)
+          var entries = found[index].take()?.object ?? JSONObject()
           entries[entry.name] = entry.value
-          found[field.name] = .object(entries)
+          found[index] = .object(entries)
         case .string, .bytes, .int32, .int64, .double, .boolean, .any, .object:
-          found[field.name] = try decodeValue(field.type, tag, &reader)
+          found[index] = try decodeValue(field.type, in: field, tag, &reader)
         }
       }
     }
   }
 
   private func decodeMapEntry(
-    _ bytes: Bytes, _ type: FieldType, isWrapped: Bool
+    _ bytes: Bytes, _ type: FieldType, in field: FieldSchema
   ) throws(ProtobufError) -> JSONObject.Member {
+    let isWrapped = field.wireType != nil
     var reader = ProtobufReader(bytes)
     var name = ""
     var found: JSONValue?
@@ -76,7 +78,7 @@ struct MessageDecoder {
       switch tag.number {
       case 1: name = try reader.readString(tag)
       case 2 where isWrapped: found = .array(try decodeStringList(try reader.readBytes(tag)))
-      case 2: found = try decodeValue(type, tag, &reader)
+      case 2: found = try decodeValue(type, in: field, tag, &reader)
       default: try reader.skip(tag)
       }
     }
@@ -98,7 +100,7 @@ struct MessageDecoder {
   }
 
   private func decodeValue(
-    _ type: FieldType, _ tag: ProtobufField, _ reader: inout ProtobufReader
+    _ type: FieldType, in field: FieldSchema, _ tag: ProtobufField, _ reader: inout ProtobufReader
   ) throws(ProtobufError) -> JSONValue {
     switch type {
     case .string: return .string(try reader.readString(tag))
@@ -113,7 +115,7 @@ struct MessageDecoder {
       return try CustomJSONTypeCodec.decodeEmbeddedValue(try reader.readBytes(tag), inside: self)
     case .object(let name):
       let bytes = try reader.readBytes(tag)
-      guard let type = Schema.kubernetes.type(name) else { return .null }
+      guard let type = field.nestedType(name) else { return .null }
       return try decodeMessage(bytes, type, tag)
     // Lists and maps are never nested directly, only within messages.
     case .list, .map:
@@ -169,7 +171,7 @@ struct MessageDecoder {
     guard case .object(let name) = field.type else {
       return isIncluded ? zeroValue(field.type) : Optional.none
     }
-    guard let type = Schema.kubernetes.type(name) else { return .none }
+    guard let type = field.nestedType(name) else { return .none }
     switch type.jsonForm {
     case .fields: return .object(try inner.decodeObject(Bytes(), type))
     case .quantity: return isIncluded ? "0" : Optional.none

@@ -27,12 +27,12 @@ struct MessageEncoder {
     _ object: JSONObject, _ table: MessageFieldTable, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
     var buffer = ByteBuffer()
-    for (number, slot) in table.slots.sorted(by: { $0.key < $1.key }) {
+    for (number, slot) in table.entries {
       switch slot {
       case .inlined(let inner):
         let bytes = try encodeMessage(object, inner, at: path)
         if !bytes.isEmpty { buffer.write(bytes: bytes, field: number) }
-      case .field(let field):
+      case .field(let field, _):
         guard let value = object[field.name], !value.isNull else { continue }
         try writeField(value, field, number, at: "\(path).\(field.name)", into: &buffer)
       }

@@ -3,34 +3,44 @@ import Base
 /// Maps the field numbers of a message to their schemas.
 struct MessageFieldTable: Sendable {
   indirect enum FieldEntry: Sendable {
-    case field(FieldSchema)
+    /// A field, and its index in `TypeSchema.fields`.
+    case field(FieldSchema, index: Int)
     /// A nested message whose fields appear directly in the parent's JSON object.
     case inlined(MessageFieldTable)
   }
 
-  private(set) var slots: [UInt32: FieldEntry] = [:]
+  /// The entries by field number. The numbers of the built-in types are small.
+  private var slots: [FieldEntry?] = []
 
   init() {}
 
   init(of type: TypeSchema) {
-    for field in type.fields {
+    for (index, field) in type.fields.enumerated() {
       switch field.protobufLocation {
-      case .number(let number): slots[UInt32(number)] = .field(field)
-      case .nested(let numbers): add(field, at: numbers[...])
+      case .number(let number): add(.field(field, index: index), at: [number])
+      case .nested(let numbers): add(.field(field, index: index), at: numbers[...])
       case .envelope, .none: break
       }
     }
   }
 
-  private mutating func add(_ field: FieldSchema, at numbers: ArraySlice<Int>) {
-    guard let first = numbers.first.map(UInt32.init) else { return }
+  subscript(number: UInt32) -> FieldEntry? { number < slots.count ? slots[Int(number)] : nil }
+
+  /// The entries in field number order.
+  var entries: [(number: UInt32, entry: FieldEntry)] {
+    slots.enumerated().compactMap { number, entry in entry.map { (UInt32(number), $0) } }
+  }
+
+  private mutating func add(_ entry: FieldEntry, at numbers: ArraySlice<Int>) {
+    guard let first = numbers.first else { return }
+    while slots.count <= first { slots.append(nil) }
     if numbers.count == 1 {
-      slots[first] = .field(field)
+      slots[first] = entry
       return
     }
     var inner = MessageFieldTable()
     if case .inlined(let table)? = slots[first] { inner = table }
-    inner.add(field, at: numbers.dropFirst())
+    inner.add(entry, at: numbers.dropFirst())
     slots[first] = .inlined(inner)
   }
 }

@@ -82,9 +82,9 @@ final class MessageLayout: Sendable {
   }
 
   private static func fields(of table: MessageFieldTable, parents: [UInt32]) -> [Field] {
-    table.slots.sorted { $0.key < $1.key }.flatMap { number, slot in
+    table.entries.flatMap { number, slot in
       switch slot {
-      case .field(let field): [Field(field, number: number, parents: parents)]
+      case .field(let field, _): [Field(field, number: number, parents: parents)]
       case .inlined(let inner): fields(of: inner, parents: parents + [number])
       }
     }

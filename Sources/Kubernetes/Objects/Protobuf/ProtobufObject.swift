@@ -27,10 +27,22 @@ public enum ProtobufObject {
   /// Decodes an object into the JSON that Kubernetes writes. Fields without `omitempty` have zero
   /// values if they are missing from the message.
   public static func decode(_ bytes: Bytes) throws(ProtobufObjectError) -> JSONObject {
-    guard !bytes.text.hasTooManyCombiningMarks else {
+    guard !hasTooManyCombiningMarks(bytes) else {
       throw .badValue(field: String.combiningMarksMessage)
     }
     return try decode(bytes, depth: 0, budget: DecodedValueBudget())
+  }
+
+  /// Converts the bytes to text only if they have enough consecutive non-ASCII bytes, because the
+  /// conversion of invalid UTF-8 is slow. Each mark takes at least two.
+  private static func hasTooManyCombiningMarks(_ bytes: Bytes) -> Bool {
+    let runMax = 2 * String.combiningMarksMax
+    var run = 0
+    let end = bytes.firstOffset { byte in
+      run = byte < 0x80 ? 0 : run + 1
+      return run > runMax
+    }
+    return end != nil && bytes.text.hasTooManyCombiningMarks
   }
 
   /// Decodes an object that is inside `depth` messages.
@@ -53,14 +65,12 @@ public enum ProtobufObject {
       if case .malformed(.tooDeep) = error { throw .tooDeep }
       throw error
     }
-    var object = JSONObject([
+    let header: [JSONObject.Member] = [
       .init(name: "kind", value: .string(unknown.kind)),
       .init(name: "apiVersion", value: .string(unknown.apiVersion)),
-    ])
-    for member in content.members where object[member.name] == nil {
-      object[member.name] = member.value
-    }
-    return object
+    ]
+    return JSONObject(
+      distinct: header + content.members.filter { $0.name != "kind" && $0.name != "apiVersion" })
   }
 
   /// Encodes an object, which must have its kind and API version. Unknown fields are dropped.
