@@ -79,6 +79,9 @@ extension JSONObject {
     return self[name] != nil
   }
 
+  /// Returns whether the object is held as a text that does not contain `part`.
+  public func isHeldAsText(without part: Bytes) -> Bool { encoded?.text.contains(part) == false }
+
   /// Returns true if `recordPassed` was called with this number for an object with the same text.
   /// The number must identify a check that depends on nothing but the object.
   public func hasPassed(check number: UInt16) -> Bool {

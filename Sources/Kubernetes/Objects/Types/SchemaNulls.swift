@@ -11,45 +11,59 @@ extension TypeSchema {
   /// Unknown fields and untyped values are unchanged. With `dropsEntries`, null map entries are
   /// removed, as kubectl does before it sends an object.
   func withoutNulls(_ object: JSONObject, dropsEntries: Bool = false) -> JSONObject {
-    guard JSONValue.object(object).containsNull else { return object }
-    return NullRemover(dropsEntries: dropsEntries).applied(to: object, self)
+    guard object.containsNull else { return object }
+    return NullRemover(dropsEntries: dropsEntries).applied(to: object, self) ?? object
   }
 }
 
+/// Removes the nulls of an object, guided by its type. The methods return nil if nothing changes,
+/// so that unchanged parts stay shared with other objects and are still held as text.
 private struct NullRemover {
   let dropsEntries: Bool
 
-  func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject {
-    JSONObject(
-      distinct: object.members.compactMap { member in
-        guard let field = type.field(member.name) else { return member }
-        guard !member.value.isNull else { return nil }
-        return .init(name: member.name, value: applied(to: member.value, field.type))
-      })
+  func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
+    guard !object.isTextWithoutNulls else { return nil }
+    var result: JSONObject?
+    for member in object.members {
+      switch member.value {
+      case .bool, .number, .string: continue
+      case .null:
+        guard type.field(member.name) != nil else { continue }
+        result = result ?? object
+        result?[member.name] = Optional.none
+      case .array, .object:
+        guard let field = type.field(member.name),
+          let value = applied(to: member.value, field.type, in: field)
+        else { continue }
+        result = result ?? object
+        result?[member.name] = value
+      }
+    }
+    return result
   }
 
-  private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue {
+  private func applied(to value: JSONValue, _ type: FieldType, in field: FieldSchema) -> JSONValue?
+  {
     switch (type, value) {
     case (.object(let name), .object(let object)):
-      guard let type = Schema.kubernetes.membersType(of: name) else { return value }
-      return .object(applied(to: object, type))
-    case (.list(let element), .array(let elements)):
-      return .array(elements.map { entryWithoutNulls($0, element) })
-    case (.map(let element), .object(let entries)):
-      return .object(
-        JSONObject(
-          distinct: entries.members.compactMap { member in
-            if dropsEntries, member.value.isNull { return nil }
-            return .init(name: member.name, value: entryWithoutNulls(member.value, element))
-          }))
-    case (.string, _), (.bytes, _), (.int32, _), (.int64, _), (.double, _), (.boolean, _),
-      (.any, _), (.list, _), (.map, _), (.object, _):
-      return value
+      guard let type = field.nestedType(name)?.membersType else { return .none }
+      return applied(to: object, type).map(JSONValue.object)
+    case (.map(let element), .object(var entries))
+    where dropsEntries && entries.members.contains(where: \.value.isNull):
+      entries.removeAll(where: \.value.isNull)
+      return entriesWithoutNulls(.object(entries), element, in: field) ?? .object(entries)
+    case (.list(let element), .array), (.map(let element), .object):
+      return entriesWithoutNulls(value, element, in: field)
+    default: return .none
     }
   }
 
-  private func entryWithoutNulls(_ value: JSONValue, _ type: FieldType) -> JSONValue {
-    value.isNull ? zeroValue(of: type) : applied(to: value, type)
+  private func entriesWithoutNulls(
+    _ collection: JSONValue, _ type: FieldType, in field: FieldSchema
+  ) -> JSONValue? {
+    collection.replacingChildren { entry in
+      entry.isNull ? .some(zeroValue(of: type)) : applied(to: entry, type, in: field)
+    }
   }
 
   private func zeroValue(of type: FieldType) -> JSONValue {
@@ -71,33 +85,41 @@ private struct NullRemover {
   }
 }
 
+extension JSONObject {
+  /// Whether the object is held as a text that has no nulls. The check does not parse the text.
+  fileprivate var isTextWithoutNulls: Bool {
+    if hasPassed(check: UntypedCheck.withoutNulls.rawValue) { return true }
+    guard isHeldAsText(without: "null") else { return false }
+    recordPassed(check: UntypedCheck.withoutNulls.rawValue)
+    return true
+  }
+
+  fileprivate var containsNull: Bool {
+    guard !isTextWithoutNulls else { return false }
+    let members = members
+    return members.indices.contains { members.withElement(at: $0) { $0.value.containsNull } }
+  }
+}
+
 extension JSONValue {
   fileprivate var containsNull: Bool {
     switch self {
-    case .null: return true
-    case .bool, .number, .string: return false
-    case .array(let elements): return elements.contains(where: \.containsNull)
-    case .object(let object):
-      if object.hasPassed(check: UntypedCheck.withoutNulls.rawValue) { return false }
-      let members = object.members
-      let hasNull = members.indices.contains { index in
-        members.withElement(at: index) { $0.value.containsNull }
-      }
-      if !hasNull { object.recordPassed(check: UntypedCheck.withoutNulls.rawValue) }
-      return hasNull
+    case .null: true
+    case .bool, .number, .string: false
+    case .array(let elements): elements.contains(where: \.containsNull)
+    case .object(let object): object.containsNull
     }
   }
 }
 
-extension Schema {
-  /// Returns the type that defines an object's members, or nil if any member is allowed. For a
-  /// union of a schema with a list or a boolean, that is the type of the schema.
-  fileprivate func membersType(of name: String) -> TypeSchema? {
-    guard let type = type(name) else { return nil }
-    switch type.jsonForm {
-    case .fields: return type
+extension TypeSchema {
+  /// The type that defines an object's members, or nil if any member is allowed. For a union of a
+  /// schema with a list or a boolean, that is the type of the schema.
+  fileprivate var membersType: TypeSchema? {
+    switch jsonForm {
+    case .fields: return self
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-      return self.type(SchemaValidator.schemaProperties)
+      return Schema.kubernetes.type(SchemaValidator.schemaProperties)
     case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: return nil
     }
   }
