@@ -4,6 +4,13 @@ import Testing
 @testable import Objects
 
 @Suite struct `Validating Base64 as Go does` {
+  @Test(arguments: UInt8.min...UInt8.max)
+  func `the alphabet and the line breaks are recognized`(byte: UInt8) {
+    #expect(Base64.isDigit(byte) == (byte.isLetterOrDigit || "+/".utf8.contains(byte)))
+    let text = String(decoding: [UInt8](repeating: 0x41, count: 70) + [byte], as: UTF8.self)
+    #expect((text + text).containsLineBreak == [0x0A, 0x0D].contains(byte))
+  }
+
   /// Go skips line breaks, and a text that contains one is checked byte by byte.
   @Test func `a leading line break only shifts the offset of the first invalid byte`() {
     var random = PRNG(seed: 1)

@@ -5,6 +5,19 @@ public enum Base64 {
   /// The value of each byte as a digit, or 64 if it is not one.
   private static let digitValues = (0...UInt8.max).map { UInt8(digits.firstIndex(of: $0) ?? 64) }
 
+  /// Returns whether the byte is in the alphabet. It uses arithmetic, because comparisons are
+  /// compiled to branches, which prevent vector instructions.
+  public static func isDigit(_ byte: UInt8) -> Bool {
+    // The slash precedes the decimal digits in ASCII.
+    let (letter, slashOrDecimal) = ((byte | 0x20) &- UInt8(ascii: "a"), byte &- UInt8(ascii: "/"))
+    return min(letter / 26, slashOrDecimal / 11, byte ^ UInt8(ascii: "+")) == 0
+  }
+
+  /// Returns whether all bytes are in the alphabet, except for the last two, which can be padding.
+  public static func hasOnlyDigitsBeforePadding(_ text: String) -> Bool {
+    !text.utf8.span.extracting(droppingLast: 2).containsAny { !isDigit($0) }
+  }
+
   public static func encode(_ bytes: Bytes) -> String {
     let digits = digits
     var text: [UInt8] = []

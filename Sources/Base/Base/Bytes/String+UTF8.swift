@@ -23,6 +23,12 @@ extension String {
     }
   }
 
+  /// Whether the text has a line feed or a carriage return.
+  public var containsLineBreak: Bool {
+    // Two comparisons would be compiled to branches, which prevent vector instructions.
+    utf8.span.containsAny { Swift.min($0 ^ 0x0A, $0 ^ 0x0D) == 0 }
+  }
+
   /// Whether the string's UTF-8 is the same as a range of the bytes.
   @inlinable
   public func hasSameBytes(of bytes: [UInt8], in range: Range<Int>) -> Bool {

@@ -34,10 +34,24 @@ struct GoTimeParser {
     example: "2006-01-02T15:04:05.000000Z", layout: "2006-01-02T15:04:05.000000Z07:00",
     elements: date + [.fraction(digits: 6), .zone])
 
+  /// Returns whether the text, if it is an RFC 3339 time, is written as Go would write it: in UTC,
+  /// with the same number of fractional digits, and without a leap second.
+  func hasCanonicalLayout(_ text: String) -> Bool {
+    let utf8 = text.utf8
+    let bytes = utf8.span
+    guard bytes.count == example.utf8.count else { return false }
+    let (separator, tensOfSeconds, zone) = (bytes[10], bytes[17], bytes[bytes.count - 1])
+    return separator == UInt8(ascii: "T") && tensOfSeconds < UInt8(ascii: "6")
+      && zone == UInt8(ascii: "Z")
+  }
+
   /// Returns Go's parse error, or nil if the text is a valid time.
   func parseError(in text: String) -> String? {
-    // Almost every time is in the form that Kubernetes writes.
-    if layout.hasSameBytes(of: Self.seconds.layout), Self.isCanonical(text) { return nil }
+    hasCanonicalLayout(text) && WallTime(rfc3339: text) != nil ? nil : firstMismatch(in: text)
+  }
+
+  /// Does the same as `parseError`, by matching each element of the layout.
+  func firstMismatch(in text: String) -> String? {
     var rest = Array(text.utf8)[...]
     var numbers: [Int] = []
     numbers.reserveCapacity(6)
@@ -84,16 +98,6 @@ struct GoTimeParser {
     return nil
   }
 
-  /// Returns whether the text is a valid time in UTC with whole seconds, and not a leap second.
-  private static func isCanonical(_ text: String) -> Bool {
-    let utf8 = text.utf8
-    let bytes = utf8.span
-    guard bytes.count == 20, bytes[10] == UInt8(ascii: "T"), bytes[17] < UInt8(ascii: "6"),
-      bytes[19] == UInt8(ascii: "Z")
-    else { return false }
-    return WallTime(rfc3339: text) != nil
-  }
-
   private static func parseNumber(_ bytes: ArraySlice<UInt8>, digits: Int) -> Int? {
     guard bytes.count == digits, bytes.allSatisfy(\.isDigit) else { return nil }
     return bytes.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
@@ -135,12 +139,15 @@ enum GoBase64 {
   /// Returns the offset at which decoding fails, or nil if the text is valid. Line breaks are
   /// skipped.
   static func invalidByteOffset(in text: String) -> Int? {
-    let bytes = Array(text.utf8)
-    var start = 0
-    while start + 8 <= bytes.count, hasOnlyDigits(bytes.word(at: start)) { start += 8 }
-    var digits = start
-    for (offset, byte) in zip(start..., bytes[start...]) where byte != 0x0A && byte != 0x0D {
-      guard byte.isLetterOrDigit || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "/") else {
+    // Skip the leading groups of four digits, which are usually all but the last group.
+    let start = Base64.hasOnlyDigitsBeforePadding(text) ? max(0, text.utf8.count - 2) / 4 * 4 : 0
+    return invalidByteOffset(in: Array(text.utf8.dropFirst(start))).map { start + $0 }
+  }
+
+  private static func invalidByteOffset(in bytes: [UInt8]) -> Int? {
+    var digits = 0
+    for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
+      guard Base64.isDigit(byte) else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -162,20 +169,6 @@ enum GoBase64 {
       remaining -= 1
     }
     return remaining == 0 ? nil : bytes.count
-  }
-
-  /// Returns whether all eight bytes are in the Base64 alphabet. It has no branch for each byte,
-  /// because these cannot be predicted for compressed data.
-  private static func hasOnlyDigits(_ word: UInt64) -> Bool {
-    let ones: UInt64 = 0x0101_0101_0101_0101
-    let topBits = ones &* 0x80
-    /// Sets the top bit of each byte that is in the range. The bytes must be ASCII.
-    func matches(_ word: UInt64, _ first: Unicode.Scalar, _ last: Unicode.Scalar) -> UInt64 {
-      (word &+ ones &* UInt64(0x80 - first.value)) & ~(word &+ ones &* UInt64(0x7F - last.value))
-    }
-    let letters = matches(word | ones &* 0x20, "a", "z")
-    let digits = letters | matches(word, "/", "9") | matches(word, "+", "+")
-    return word & topBits == 0 && digits & topBits == topBits
   }
 }
 

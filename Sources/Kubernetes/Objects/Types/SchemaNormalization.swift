@@ -13,7 +13,9 @@ extension TypeSchema {
 
   /// Does the same as `roundTripped`, but leaves nulls as they are.
   public func canonicalized(_ object: JSONObject) -> JSONObject {
-    guard object.mayBeNonCanonical(under: "") else { return object }
+    // The metadata of a custom object is normalized on its own.
+    let fieldName = name.hasSameBytes(of: "meta.v1.ObjectMeta") ? "metadata" : ""
+    guard object.mayBeNonCanonical(under: fieldName) else { return object }
     return FormattedStringRewriter(canonicalForm: Self.canonicalForm).applied(to: object, self)
       ?? object
   }
@@ -24,6 +26,8 @@ extension TypeSchema {
     case .bytes:
       Base64.decode(String(decoding: text.utf8.filter { $0 != 0x0A && $0 != 0x0D }, as: UTF8.self))
         .map(Base64.encode)
+    case .time where GoTimeParser.seconds.hasCanonicalLayout(text): nil
+    case .microTime where GoTimeParser.micro.hasCanonicalLayout(text): nil
     case .time: WallTime(rfc3339: text)?.rfc3339
     case .microTime:
       // The six fractional digits are copied from the text, because `WallTime` has less precision.
@@ -60,15 +64,16 @@ private struct FormattedStringRewriter {
 
   func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
     object.replacingValues { member in
-      type.field(member.name).flatMap { applied(to: member.value, $0.type) }
+      type.field(member.name).flatMap { applied(to: member.value, $0.type, in: $0) }
     }
   }
 
-  private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue? {
+  private func applied(to value: JSONValue, _ type: FieldType, in field: FieldSchema) -> JSONValue?
+  {
     switch (type, value) {
     case (.bytes, .string(let text)): return rewrittenString(.bytes, text)
     case (.object(let name), _):
-      guard let type = Schema.kubernetes.type(name) else { return nil }
+      guard let type = field.nestedType(name) else { return nil }
       switch (type.jsonForm, value) {
       case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
       case (.time, .string(let text)): return rewrittenString(.time, text)
@@ -80,7 +85,7 @@ private struct FormattedStringRewriter {
       default: return nil
       }
     case (.list(let element), .array), (.map(let element), .object):
-      return value.replacingChildren { applied(to: $0, element) }
+      return value.replacingChildren { applied(to: $0, element, in: field) }
     default: return nil
     }
   }
@@ -132,11 +137,7 @@ extension JSONValue {
       {
         return true
       }
-      // A long text is usually Base64, which this faster scan accepts.
-      if bytes.count > 256, Array(bytes).endOfUnescapedASCII(from: 0) == bytes.count {
-        return false
-      }
-      return bytes.span.containsAny { $0 == 0x0A || $0 == 0x0D }
+      return text.containsLineBreak
     case .array(let entries) where name == "managedFields" && parent == "metadata":
       // A `fieldsV1` has no typed values, and reading it would parse its text.
       return entries.contains { entry in
