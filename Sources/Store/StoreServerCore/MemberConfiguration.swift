@@ -128,9 +128,9 @@ public struct MemberLimits: Equatable, Sendable {
   public var appliedBytesPerStep = 256 << 10
   /// The number of keys that a DeleteRange deletes in one `StoreMember.step` (about 2 ms).
   public var deletedKeysPerStep = 4096
-  /// The log growth that triggers a checkpoint. These entries stay in memory, and a restart replays
-  /// them.
-  public var checkpointLogBytes: UInt64 = 4 << 20
+  /// The log growth that triggers a checkpoint of a small store. These entries stay in memory, and
+  /// a restart replays them.
+  public var checkpointLogBytes: UInt64 = 2 << 20
   /// The size of one checkpoint write, which bounds how long a log write waits for the disk.
   public var checkpointWriteBytes = 1 << 20
   /// The size of a snapshot chunk, and the number of chunks in flight.
@@ -164,4 +164,10 @@ public struct MemberLimits: Equatable, Sendable {
   static let legacyRequestBytesCeiling = 6 << 20
 
   public init() {}
+
+  /// Returns the log growth that triggers a checkpoint. It is up to four times as large for a large
+  /// store, where each checkpoint costs more and the entries are a small part of the memory.
+  func checkpointInterval(forStoreBytes storeBytes: UInt64) -> UInt64 {
+    max(checkpointLogBytes, min(storeBytes / 64, checkpointLogBytes) * 4)
+  }
 }

@@ -91,7 +91,7 @@ class IntegrityCase(Case):
 
     def fill(self, cluster):
         """Writes enough for a checkpoint with several segments, and returns the keys and values."""
-        data = {"acct": "balance=100"} | {f"fill/{number}": f"<{number}>" * 150_000 for number in range(10)}
+        data = {"acct": "balance=100"} | {f"fill/{number}": f"<{number}>" * 75_000 for number in range(10)}
         for key, value in data.items():
             # A put that is repeated after a timeout can store the value twice.
             until(lambda key=key, value=value: attempt(cluster[0], "--command-timeout=8s", "put", key, text=value),

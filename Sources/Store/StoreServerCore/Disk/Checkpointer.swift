@@ -48,8 +48,9 @@ struct Checkpointer {
   /// Whether a peer has recently fetched a file.
   var isServing: Bool { servingTicks > 0 }
 
-  func isDue(applied: LogIndex, logBytes: UInt64) -> Bool {
-    let hasGrown = logBytes - logBytesAtStart >= configuration.limits.checkpointLogBytes
+  func isDue(applied: LogIndex, logBytes: UInt64, storeBytes: UInt64) -> Bool {
+    let interval = configuration.limits.checkpointInterval(forStoreBytes: storeBytes)
+    let hasGrown = logBytes - logBytesAtStart >= interval
     return isRequested || (hasGrown && applied > stored.snapshot.last.index)
   }
 

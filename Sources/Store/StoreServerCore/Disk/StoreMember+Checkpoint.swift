@@ -7,9 +7,9 @@ extension StoreMember {
   /// Starts a checkpoint if the log has grown enough, or submits its next write.
   mutating func startOrContinueCheckpoint() {
     if !checkpoint.isWriting {
-      guard checkpoint.isDue(applied: applied.index, logBytes: log.flushedBytes),
-        !snapshots.isInstalling
-      else { return }
+      let isDue = checkpoint.isDue(
+        applied: applied.index, logBytes: log.flushedBytes, storeBytes: keySpace.sizeBytes)
+      guard isDue, !snapshots.isInstalling else { return }
       startCheckpoint()
     }
     while !checkpoint.submitNextWrite(from: keySpace, durableFloor: log.durable, into: &output) {
