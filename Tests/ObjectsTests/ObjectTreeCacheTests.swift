@@ -50,9 +50,20 @@ import Testing
     #expect(cache.count == 1)
     #expect(trees.allSatisfy { $0.json.isEmpty })
     cache.releaseExpired(limit: 3)
-    #expect(cache.count == 2 && cache.nextExpiry == expiry + ObjectTreeCache.retention)
-    cache.advance(to: expiry + ObjectTreeCache.retention)
+    #expect(cache.count == 2 && cache.nextExpiry == expiry + ObjectTreeCache.reparsedRetention)
+    cache.advance(to: expiry + ObjectTreeCache.reparsedRetention)
     cache.releaseExpired(limit: 3)
     #expect(cache.nextExpiry == nil)
+  }
+
+  @Test func `a tree that was parsed again outlasts several syncs of the autoscaler`() {
+    let cache = ObjectTreeCache(sharing: SubtreeInterner(below: []))
+    let tree = ObjectTree(JSONObject(), in: cache)
+    for sync in 0..<4 {
+      cache.advance(to: expiry + .seconds(15 * sync))
+      cache.releaseExpired(limit: .max)
+      #expect(cache.count == (sync == 0 ? 0 : 1))
+      #expect(tree.json.isEmpty)
+    }
   }
 }

@@ -31,7 +31,7 @@ import Testing
       harness.settle()
       #expect(try harness.object(.pod, name).pod?.phase == .running)
       #expect((process.component.podTrees.count > 0) == (largeClusterPodCount == 0))
-      harness.advance(ObjectTreeCache.retention * 2)
+      harness.advance(ObjectTreeCache.reparsedRetention + ObjectTreeCache.retention)
       #expect(process.component.podTrees.count == 0)
     }
     return harness.store.history.flatMap(\.events).compactMap { $0.kv?.value }

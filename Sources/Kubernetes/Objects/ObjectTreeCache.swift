@@ -40,6 +40,9 @@ private struct TreeOrText: Sendable {
 public struct ObjectTreeCache: Sendable {
   /// How long an object stays parsed. Reconcilers read it repeatedly just after it has changed.
   public static let retention = Duration.seconds(10)
+  /// How long an object that was parsed again stays parsed. It spans several syncs of a periodic
+  /// reader, such as the autoscaler.
+  public static let reparsedRetention = Duration.seconds(60)
 
   private let state: Guarded<State>
 
@@ -122,7 +125,7 @@ public struct ObjectTreeCache: Sendable {
         let tree = try? JSONValue(parsing: text, sharing: &subtrees).object
       else { preconditionFailure("the text was written from a parsed tree") }
       object.withLock { $0.tree = tree }
-      reparsed.append(Entry(object: object, expiry: now + ObjectTreeCache.retention))
+      reparsed.append(Entry(object: object, expiry: now + ObjectTreeCache.reparsedRetention))
       return tree
     }
   }
