@@ -64,6 +64,14 @@ import Testing
     #expect(desiredField("services", &scenario)?["s17"] == ["10.96.0.7", [80, "TCP"]])
   }
 
+  @Test func `a change to a canonically equivalent annotation reaches the node`() {
+    var scenario = NodeScenario([PodDispatcher()])
+    for text: JSONValue in ["\u{E9}", "e\u{301}"] {
+      scenario.put(podObject("p", node: "n1", meta: ["annotations": ["a": text]]))
+      #expect(desiredField("metadata", &scenario)?["annotations"]?["a"] == text)
+    }
+  }
+
   @Test func `the 'process' RuntimeClass is created, and pods keep its handler after its deletion`()
     throws
   {

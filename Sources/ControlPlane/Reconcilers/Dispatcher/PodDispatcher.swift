@@ -63,9 +63,13 @@ public struct PodDispatcher: Reconciler {
       !before.isBeingDeleted, !after.isBeingDeleted,
       view[.desiredPod(node: node, uid: after.uid)] != nil
     else { return false }
-    return before.labels == after.labels && before.annotations == after.annotations
-      && before.owners == after.owners && !old.hasClaims && !new.hasClaims
-      && CoreV1.Pod(old).spec == CoreV1.Pod(new).spec
+    // The JSON is compared, because `String` equates canonically equivalent text.
+    let (oldPod, newPod) = (CoreV1.Pod(old), CoreV1.Pod(new))
+    return oldPod.metadata.labels == newPod.metadata.labels
+      && oldPod.metadata.annotations == newPod.metadata.annotations
+      && oldPod.metadata.ownerReferences == newPod.metadata.ownerReferences && !old.hasClaims
+      && !new.hasClaims
+      && oldPod.spec == newPod.spec
   }
 
   private static func desiredPodKey(of pod: StoredObject) -> StoreKey? {
