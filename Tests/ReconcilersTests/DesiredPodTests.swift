@@ -72,6 +72,19 @@ import Testing
     }
   }
 
+  @Test func `the wildcard is replaced when an older agent creates the node's report again`() {
+    var scenario = NodeScenario([PodDispatcher()])
+    let spec: JSONValue = ["clusterIP": "10.96.0.7", "ports": [["port": 80]]]
+    scenario.put(.actualNode("n1"), nodeReport().replacing("expandsServiceLinks", true))
+    for number in 1...17 { scenario.put(object("Service", "s\(number)", spec)) }
+    scenario.put(podObject("p", node: "n1"))
+    #expect(desiredField("services", &scenario) == ["*": true])
+    scenario.remove(.actualNode("n1"))
+    scenario.runUntilIdle()
+    scenario.put(.actualNode("n1"), nodeReport())
+    #expect(desiredField("services", &scenario)?.object?.count == 17)
+  }
+
   @Test func `the 'process' RuntimeClass is created, and pods keep its handler after its deletion`()
     throws
   {

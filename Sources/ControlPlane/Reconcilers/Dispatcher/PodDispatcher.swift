@@ -44,7 +44,7 @@ public struct PodDispatcher: Reconciler {
         [object.key] + NodeReadGrants(node: node, view: view).grantKeys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
     case .actualNode(let node):
-      guard let old, let new, DesiredPodRecordBuilder.agentExpandsServiceLinks(old),
+      guard let new, old.map(DesiredPodRecordBuilder.agentExpandsServiceLinks) ?? true,
         !DesiredPodRecordBuilder.agentExpandsServiceLinks(new)
       else { break }
       keys = view.pods(onNode: node).compactMap(Self.desiredPodKey)
