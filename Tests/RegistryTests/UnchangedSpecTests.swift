@@ -31,14 +31,27 @@ import Testing
     return (cluster, object)
   }
 
+  /// Stores the object with an empty field, as an older release did.
+  private func addEmptyField(to object: StoredObject, in cluster: inout ClusterHistory)
+    -> StoredObject
+  {
+    let path = object.objectKey?.kind == .pod ? "spec.hostIPC" : "spec.template.spec.hostIPC"
+    let older = StoredObject(
+      key: object.key, json: object.with(path, false), createRevision: object.createRevision,
+      modRevision: object.modRevision)
+    _ = cluster.view.put(older)
+    return older
+  }
+
   /// An empty field is dropped, but makes the registry process the spec.
-  @Test(arguments: [Kind.pod, .deployment, .replicaSet], 0..<UInt64(10))
+  @Test(arguments: [Kind.pod, .deployment, .replicaSet], 0..<UInt64(15))
   func `an update stores the same bytes as one with an empty field`(kind: Kind, seed: UInt64) throws
   {
     var random = PRNG(seed: seed)
     var (cluster, stored) = try makeCluster(with: kind)
     let emptyField = kind == .pod ? "spec.hostPID" : "spec.template.spec.hostPID"
     for _ in 0..<10 {
+      if seed >= 10 { stored = addEmptyField(to: stored, in: &cluster) }
       cluster.context.manager?.name = random.randomBelow(2) == 0 ? "first" : "second"
       let edit = Self.metadataEdits[random.randomBelow(Self.metadataEdits.count)]
       let edited = try JSONValue(parsing: stored.with(edit.path, edit.value).bytes)
@@ -72,6 +85,14 @@ import Testing
       #expect(stored.json.bytes == stored.json.inSerializedForm(of: .pod).bytes)
       #expect(stored.json["spec"]?.text() == spec)
     }
+  }
+
+  @Test func `a status write normalizes the spec that an older release stored`() throws {
+    var (cluster, stored) = try makeCluster(with: .pod)
+    let spec = stored.json["spec"]?.text()
+    stored = addEmptyField(to: stored, in: &cluster)
+    try cluster.commit(.updateStatus(from: stored, to: stored.with("status.message", "a")))
+    #expect(cluster.current(stored)?.json["spec"]?.text() == spec)
   }
 
   @Test(arguments: [Kind.deployment, .replicaSet])

@@ -156,12 +156,7 @@ extension ObjectRegistry {
     let rules = KindRules[key.kind]
     let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old, subresource: "status")
     let admission = context.admission
-    // The spec was put in serialized form when it was written, and is stored again as it is. Only
-    // webhooks and policies need all of an older release's object in that form.
-    let current =
-      view.admission.isEmpty
-      ? old.json.inSerializedForm(of: key.kind, changed: ["metadata", "status"])
-      : old.json.inSerializedForm(of: key.kind)
+    let current = old.json.inSerializedForm(of: key.kind)
     var object = Self.withStatus(of: json, current, key.kind, at: context.now)
     let isApplied = context.manager?.operation == .apply
     guard isApplied || admission.admitsNoOpWrites || Self.differs(object, from: current) else {
@@ -208,7 +203,7 @@ extension ObjectRegistry {
     object["status"] != current["status"] || object != current
   }
 
-  /// Returns `current`, whose metadata must be in serialized form, with the status of `json`.
+  /// Returns `current`, which must be in serialized form, with the status of `json`.
   private static func withStatus(
     of json: JSONObject, _ current: JSONObject, _ kind: Kind, at now: WallTime
   ) -> JSONObject {
