@@ -43,4 +43,33 @@ import Testing
       #expect(list.items == expected)
     }
   }
+
+  @Test func `groups that are updated in place match those of a new view`() {
+    var random = PRNG(seed: 3)
+    var view = ClusterView()
+    var model: [StoreKey: StoredObject] = [:]
+    let names = ["", "a", "b"]
+    let groups: [IndexedObjectGroup] = names.flatMap {
+      [IndexedObjectGroup.claims(referencing: $0), .unboundClaimsOfClass($0)]
+    }
+    for revision in Int64(1)...300 {
+      let name = "c\(random.randomBelow(4))"
+      let key = StoreKey.object(ObjectKey(.persistentVolumeClaim, namespace: "team", name: name))
+      let spec: JSONValue = [
+        "volumeName": .string(names[random.randomBelow(3)]),
+        "storageClassName": .string(names[random.randomBelow(3)]),
+      ]
+      let object = StoredObject(
+        key: key, json: members(["spec": spec]), createRevision: 1, modRevision: revision)
+      let isRemoval = random.randomBelow(5) == 0
+      _ = isRemoval ? view.remove(key) : view.put(object)
+      model[key] = isRemoval ? nil : object
+      let rebuilt = ClusterView(Array(model.values))
+      for group in groups {
+        #expect(
+          view.members(of: group).map(\.modRevision)
+            == rebuilt.members(of: group).map(\.modRevision))
+      }
+    }
+  }
 }

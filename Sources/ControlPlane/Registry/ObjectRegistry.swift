@@ -113,10 +113,6 @@ public struct ObjectRegistry: Sendable {
 
   /// Whether `step` writes each API collection and each key at most once.
   private static func hasNoDuplicateWrites(_ step: WriteStep) -> Bool {
-    // Most steps have one write, which needs no sets.
-    if step.intents.count == 1, let kind = step.intents[0].objectKind {
-      return step.event == nil || kind != .event
-    }
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []
     return step.intents.allSatisfy { intent in

@@ -113,6 +113,29 @@ extension HistoryLog {
     }
   }
 
+  @Test func `a version is recorded only if its desired state differs from the last one`() throws {
+    var (log, random) = (try HistoryLog(on: disk), PRNG(seed: 3))
+    var last: Int?
+    for _ in 0..<300 {
+      let number = random.randomBelow(4) == 0 ? random.randomBelow(3) : last ?? 0
+      let data = [#""a":"\#(number)","b":"""#, #""b":"","a":"\#(number)""#][random.randomBelow(2)]
+      let metadata = #"{"name":"1","managedFields":[{"manager":"m\#(random.randomBelow(2))"}]}"#
+      var stored = KeyValue()
+      stored.key = HistoryLog.key("a/1")
+      stored.value = Bytes(#"{"metadata":\#(metadata),"data":{\#(data)}}"#)
+      let count = log.index.entries.count
+      log.manifest.revision += 1
+      let revision = log.manifest.revision
+      try log.recordListPage([stored], at: revision, now: WallTime(milliseconds: revision * 1000))
+      #expect(log.index.entries.count - count == (number == last ? 0 : 1))
+      last = number
+      // A restart discards the cached hashes.
+      guard random.randomBelow(20) == 0 else { continue }
+      try log.commit()
+      log = try HistoryLog(on: disk)
+    }
+  }
+
   @Test func `records that were written but not committed never reappear`() throws {
     var log = try committedLog()
     let committed = try log.records()

@@ -10,9 +10,6 @@ enum BodyFormat: String, Hashable, Sendable {
   /// Returns the media type in lowercase and without parameters, or nil if the request has none.
   static func mediaType(in fields: HeaderFields) -> String? {
     guard let text = fields["content-type"]?.utf8 else { return nil }
-    // Most clients send the type in this form, and iterating over characters is slow.
-    let isPlain = text.utf8.allSatisfy { (0x61...0x7A).contains($0) || (0x2B...0x2F).contains($0) }
-    if isPlain { return text.isEmpty ? nil : text }
     let name = text.prefix { $0 != ";" }.lowercased()
     let trimmed = name.drop { $0 == " " || $0 == "\t" }
     guard let last = trimmed.lastIndex(where: { $0 != " " && $0 != "\t" }) else { return nil }

@@ -300,7 +300,7 @@ extension Validator {
   }
 
   mutating func validateNoBacksteps(_ field: String, _ path: String) {
-    if path.contains(byte: "."), path.split(byte: "/").contains("..") {
+    if path.split(byte: "/").contains("..") {
       reportInvalid(field, path, "must not contain '..'")
     }
   }
