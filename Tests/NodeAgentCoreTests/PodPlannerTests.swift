@@ -143,7 +143,7 @@ import Testing
   @Test(arguments: [
     (Pod.RestartPolicy.never, Int32(1)), (.never, 0), (.onFailure, 0),
   ])
-  func `the supervisor is told to exit when no container will restart`(
+  func `the supervisor is asked to exit when no container will restart`(
     policy: Pod.RestartPolicy, code: Int32
   ) {
     let view = PodPlanner.PlanInput(

@@ -166,7 +166,7 @@ import Testing
       ])
   }
 
-  @Test func `a container that is told to stop before it starts is never started`() {
+  @Test func `a container that is stopped before it starts is never started`() {
     var supervision = PodSupervisorCore()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1, stop: 1000))) == [.save])
     #expect(
@@ -175,7 +175,7 @@ import Testing
       ])
   }
 
-  @Test func `a supervisor that is told to exit waits for its last process`() {
+  @Test func `a supervisor that is asked to exit waits for its last process`() {
     var supervision = started()
     #expect(step(&supervision, .desiredStateChanged(desiredState(2, isReleased: true))) == [.save])
     #expect(
@@ -250,7 +250,7 @@ import Testing
     #expect(supervision.observedState == ObservedPodState(generation: 2))
   }
 
-  @Test func `a supervisor without containers saves nothing and waits until told to exit`() {
+  @Test func `a supervisor without containers saves nothing and waits for the exit request`() {
     var supervision = PodSupervisorCore()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
     #expect(

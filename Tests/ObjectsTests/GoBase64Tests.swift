@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: 0..<8)
-  func `every character is judged the same at each position of a word`(position: Int) {
+  func `a character has the same result at each position`(position: Int) {
     for code in UInt8.min...UInt8.max {
       let text =
         String(repeating: "z", count: position) + String(Unicode.Scalar(code))
