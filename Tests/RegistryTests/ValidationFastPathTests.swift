@@ -1,10 +1,10 @@
 import Base
 import JSON
 import Objects
+import Registry
 import Testing
 
 @testable import ObjectRules
-@testable import Registry
 
 @Suite struct `Fast paths in validation and admission` {
   private func randomNames() -> [String] {

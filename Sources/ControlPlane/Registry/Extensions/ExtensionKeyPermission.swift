@@ -72,7 +72,7 @@ public enum ExtensionKeyPermission: Hashable, Sendable {
     }
 
   /// Returns the label with which a namespace allows this name, or nil if it needs none.
-  static func namespaceLabel(for name: String) -> String? {
+  package static func namespaceLabel(for name: String) -> String? {
     namespaceLabels.first { $0.isPrefix ? name.hasPrefix(bytes: $0.name) : name == $0.name }?.label
   }
 
