@@ -121,6 +121,7 @@ import Testing
   @Test func `a read that cannot be served times out`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
+    cluster.advance(.milliseconds(100))
     try cluster.node(leader).isDiskStalled = true
     _ = try cluster.put(leader, "a", "1")
     for other in cluster.ids { try cluster.kill(other) }

@@ -68,8 +68,8 @@ def fill(member, count=6):
     client = wire.Client(member)
     with client.channel:
         for number in range(count):
-            client.call("Put", {"key": b"fill/%d" % number, "value": os.urandom(500_000)}, timeout=60)
-    until(lambda: "checkpoint written" in member.log(), "a checkpoint")
+            client.call("Put", {"key": b"fill/%d" % number, "value": os.urandom(10**6)}, timeout=60)
+    until(lambda: member.log().count("checkpoint written") >= 2, "two checkpoints")
 
 
 def value(member, key, *flags):
