@@ -45,7 +45,7 @@ extension NginxAnnotations {
 
   mutating func readBodyLimit() -> [RouteFilter] {
     let given = reader.readValue("proxy-body-size", "a size such as 8m", NginxUnits.bytes)
-    let bytes = given ?? (policy.nginx == nil ? 0 : 1 << 20)
+    let bytes = given ?? policy.nginx?.bodyBytes ?? 0
     policy.upstream.limitsBody = bytes > 0
     return bytes > 0 ? [.bodyLimit(bytes: bytes)] : []
   }

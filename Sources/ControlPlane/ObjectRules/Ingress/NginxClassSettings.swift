@@ -43,6 +43,7 @@ public struct NginxClassSettings {
     let preload = reader.readBool("hsts-preload") == true ? "; preload" : ""
     if reader.readBool("hsts") != false { defaults.hsts = "max-age=\(age)\(subdomains)\(preload)" }
     defaults.keepsUnderscores = reader.readBool("enable-underscores-in-headers") == true
+    defaults.bodyBytes = reader["proxy-body-size"].flatMap(NginxUnits.bytes) ?? defaults.bodyBytes
     (self.defaults, errors) = (defaults, reader.errors.map { "the IngressClass's " + $0 })
     for (key, text) in annotations where !reader.handled.contains(key) {
       guard let name = key.removingPrefix(AnnotationReader.prefix) else { continue }

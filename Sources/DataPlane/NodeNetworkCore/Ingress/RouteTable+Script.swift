@@ -35,7 +35,10 @@ extension RouteTable {
   private func luaSettingsJSON(of owner: PerIngressSettings, named name: String) -> JSONValue {
     let policy = owner.policy
     let nginx: JSONValue? = policy.nginx.map {
-      ["hsts": Self.text($0.hsts), "keeps_underscores": .bool($0.keepsUnderscores)]
+      [
+        "hsts": Self.text($0.hsts), "keeps_underscores": .bool($0.keepsUnderscores),
+        "body_bytes": .number($0.bodyBytes),
+      ]
     }
     let retries: JSONValue? = policy.upstream.retries.map { retries in
       [

@@ -47,6 +47,8 @@ public struct IngressPolicy: Hashable, Sendable {
     public var keepsUnderscores = false
     /// Whether the Ingress has a `tls` entry. All Ingresses of its hosts then redirect to HTTPS.
     public var hasTLS = false
+    /// The class's body size limit, or 0 for none. It applies to requests that match no rule.
+    public var bodyBytes: Int64 = 1 << 20
 
     public init() {}
   }
@@ -117,6 +119,7 @@ public struct IngressPolicy: Hashable, Sendable {
       defaults.hsts = settings["hsts"]?.string
       defaults.keepsUnderscores = settings["underscores"] == true
       defaults.hasTLS = settings["tls"] == true
+      defaults.bodyBytes = settings["bodyBytes"]?.int64 ?? defaults.bodyBytes
       nginx = defaults
     }
     clientAuthority = json["clientAuthority"].map(IngressRecord.Certificate.init)
@@ -144,7 +147,7 @@ public struct IngressPolicy: Hashable, Sendable {
     if let nginx {
       json["nginx"] = [
         "hsts": .optional(nginx.hsts), "underscores": .bool(nginx.keepsUnderscores),
-        "tls": .bool(nginx.hasTLS),
+        "tls": .bool(nginx.hasTLS), "bodyBytes": .number(nginx.bodyBytes),
       ]
     }
     json["clientAuthority"] = clientAuthority?.json

@@ -80,6 +80,15 @@ class NginxClass(AnnotationCase):
                          [(302, "https://new.test/k?a"), (308, "https://mutual.test")])
         self.assertEqual(self.request("old.test", method="POST", headers={"Content-Length": str(2**20 + 1)}).result, 413)
 
+    def test_a_request_that_matches_no_rule_has_the_body_limit_of_the_class(self):
+        self.kubectl("annotate", "ingressclass/nginx", NGINX + "proxy-body-size=1k")
+        self.addCleanup(self.kubectl, "annotate", "ingressclass/nginx", NGINX + "proxy-body-size-")
+        self.annotated("any", rule("", "a", "/a"), waits=False, proxy_body_size="8m")
+        self.await_answer("a", "other.test", path="/a")
+        self.await_reload()
+        self.assertEqual([self.request("other.test", method="POST", headers={"Content-Length": size}).result for size in ("1024", "1025")],
+                         [404, 413])
+
     def test_only_locations_send_hsts(self):
         self.ingress("any", rule("", "a", "/a"), waits=False)
         self.annotated("shop", rule("shop.test", "a"), app_root="/app", server_snippet="location ~ /purge(/.*) { proxy_cache_purge a $1; }")

@@ -117,6 +117,16 @@ local function proceed(request)
   return {route.listener and not is_grpc and 500 or 503}
 end
 
+-- Returns the response to a request that matches no route.
+local function unmatched(request)
+  local nginx = routes.default_server(request) or {body_bytes = 0}
+  local hsts = request.listener == "https" and nginx.hsts or nil
+  local headers = {["strict-transport-security"] = hsts}
+  local length = tonumber(request:header("content-length")) or 0
+  if nginx.body_bytes > 0 and length > nginx.body_bytes then return {413, headers} end
+  return {404, headers, body = "No Ingress matches.\n"}
+end
+
 local function handle(request)
   if #request.host > 255 then return {400} end
   local has_dot_segment = request.txn:get_var("txn.has_dot_segment")
@@ -140,10 +150,7 @@ local function handle(request)
   end
   if request.has_failed then return {503} end
   if bypassed then return {bypassed.blocked and 503 or 400} end
-  if not route then
-    local hsts = request.listener == "https" and routes.default_server_hsts(request) or nil
-    return {404, {["strict-transport-security"] = hsts}, body = "No Ingress matches.\n"}
-  end
+  if not route then return unmatched(request) end
   set_default_headers(request)
   request.stages = stages_of(request, route, needs_slash)
   return request.has_failed and {503} or proceed(request)

@@ -27,7 +27,7 @@ for rank, route in ipairs(data.routes) do
   end
   route.regex = route.key:sub(1, 1) == "~" and add_pattern(route.key:sub(2), route)
   if route.is_nginx then
-    site.is_nginx, site.hsts = true, site.hsts or route.owner.nginx and route.owner.nginx.hsts
+    site.is_nginx, site.defaults = true, site.defaults or route.owner.nginx
   elseif route.regex then
     table.insert(site.patterns, route)
   else
@@ -135,10 +135,10 @@ function routes.find(request, path)
   return default
 end
 
--- Returns the Strict-Transport-Security of the rules without a host, if no rule names the host.
-function routes.default_server_hsts(request)
+-- Returns the ingress-nginx defaults of the rules without a host, if no rule names the host.
+function routes.default_server(request)
   for _, host in ipairs(request.hosts) do
-    if sites[host] then return host == "" and sites[host].hsts end
+    if sites[host] then return host == "" and sites[host].defaults end
   end
 end
 
