@@ -9,10 +9,7 @@ extension NginxSnippet {
   ]
   /// The headers that only ingress-nginx sends twice to a backend, and to `auth-url`.
   private static let backendHeaders: Set = ["connection", "host", "upgrade"]
-  private static let authHeaders: Set = [
-    "host", "x-auth-request-redirect", "x-forwarded-for", "x-original-method", "x-original-url",
-    "x-real-ip", "x-request-id", "x-sent-from",
-  ]
+  private static let authHeaders: Set = ["host", "x-auth-request-redirect"]
   private static let framingPrefixes = ["content-", "transfer-"]
 
   /// Returns whether an Ingress may set a header. Those of Keelson's own subrequests are excluded.

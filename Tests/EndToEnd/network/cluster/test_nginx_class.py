@@ -16,9 +16,17 @@ class Login(web.Echo):
     """Responds with the status in the cookie, and keeps the headers of the last request."""
 
     def do_GET(self):
-        Login.received = {name.lower(): value for name, value in self.headers.items()}
+        Login.received = {name.lower(): self.headers.get_all(name) for name in self.headers}
         self.wfile.write(f"HTTP/1.1 {self.headers['Cookie'] or 401} X\r\nContent-Length: 0\r\n"
                          "WWW-Authenticate: Bearer\r\nSet-Cookie: s=1\r\n\r\n".encode())
+
+
+class TwoCookies(web.Echo):
+    """Allows every request, and keeps the headers of the last one."""
+
+    def do_GET(self):
+        TwoCookies.received = self.headers
+        self.wfile.write(b"HTTP/1.1 200 X\r\nContent-Length: 0\r\nSet-Cookie: a=1\r\nSet-Cookie: b=2\r\n\r\n")
 
 
 class Failing(web.Echo):
@@ -112,9 +120,21 @@ class NginxClass(AnnotationCase):
                          {"x-request-id", "x-original-url", "x-original-method", "x-sent-from", "x-real-ip", "x-forwarded-for",
                           "x-auth-request-redirect"})
         self.assertEqual(self.headers(names, "always", "/b"), [401, "s=1", "Bearer", None])
-        self.assertEqual([Login.received[name] for name in ("host", "x-original-uri", "x-scheme")], [OUTSIDE.address, "/b", "http"])
+        self.assertEqual([Login.received[name] for name in ("host", "x-original-uri", "x-scheme")], [[OUTSIDE.address], ["/b"], ["http"]])
         self.assertNotIn("keelson-subrequest", Login.received)
         self.assertIn("a client's own X-Forwarded-*", self.why("page"))
+
+    def test_authentication_repeats_and_joins_headers_as_nginx_does(self):
+        url = f"http://{OUTSIDE.address}:{self.enterContext(web.server('login', OUTSIDE, OUTSIDE.address, TwoCookies))}/"
+        self.annotated("shop", rule("shop.test", "a"), auth_url=url, auth_response_headers="Set-Cookie", auth_snippet="""
+            proxy_set_header X-Original-URL $request_uri; proxy_set_header X-Real-IP 192.0.2.1;
+            proxy_set_header X-Forwarded-Host $host; proxy_set_header X-Team "";""")
+        names = "X-Original-URL", "X-Real-IP", "X-Forwarded-Host", "X-Team", "X-Forwarded-User", "X-Original-Host"
+        response = self.request("shop.test", "/a", headers=dict.fromkeys(names, "client"))
+        self.assertEqual([TwoCookies.received.get_all(name) for name in names],
+                         [["http://shop.test/a", "/a"], [self.nodes["n1"].address, "192.0.2.1"], ["shop.test"], None, None, None])
+        # Since nginx 1.23, $upstream_http_set_cookie has all values. Earlier versions use the first.
+        self.assertEqual([response.answer.headers.get_all("Set-Cookie"), response.seen["set-cookie"]], [["a=1, b=2"], "a=1, b=2"])
 
     def test_an_auth_url_that_leads_to_its_own_ingress_ends(self):
         self.annotated("circle", rule("", "a"), auth_url=f"http://{self.edge.address}/",

@@ -8,13 +8,18 @@ local TIMEOUT_SECONDS = 30
 local OMITTED = {
   ["content-length"] = true, ["transfer-encoding"] = true, upgrade = true, expect = true, te = true,
 }
--- The headers that ingress-nginx does not set. It would pass on the client's own values, which an
--- authentication service might trust.
-local NOT_SET_BY_NGINX = {
-  "x-forwarded-host", "x-forwarded-method", "x-forwarded-port", "x-forwarded-proto",
-  "x-forwarded-scheme", "x-forwarded-uri", "x-original-forwarded-for", "x-original-forwarded-host",
-  "x-original-uri", "x-scheme",
-}
+-- The headers that an Ingress replaces. nginx sends its other headers beside the default ones.
+local REPLACED = {host = true, ["x-auth-request-redirect"] = true}
+-- The default headers of ingress-nginx that the request already has.
+local KEPT = {["x-forwarded-for"] = true, ["x-real-ip"] = true, ["x-request-id"] = true}
+
+-- Returns whether an authentication service might trust a header that ingress-nginx does not set.
+-- ingress-nginx would pass on the client's own value.
+local function is_withheld(name)
+  local normalized = name:gsub("_", "-")
+  return not KEPT[name] and (normalized:find("^x%-forwarded%-")
+    or normalized:find("^x%-original%-") or normalized == "x-scheme")
+end
 
 local function subrequest(request, settings)
   -- The rule's host must respond, because an alias may belong to somebody else.
@@ -23,19 +28,27 @@ local function subrequest(request, settings)
   end)
   local scheme, authority, target = request:expand(url):match("^(%a+)://([^/?]+)/?(.*)")
   local host, port = authority:match("^([^:]*):?(%d*)$")
+  local is_nginx, added = request.owner.nginx, {}
   local own = {
-    host = authority,
+    host = is_nginx and host or authority,
     ["x-original-url"] = request:expand("$scheme://$http_host$request_uri"),
-    ["x-original-method"] = request:method(), ["x-forwarded-method"] = request:method(),
-    ["x-original-uri"] = request.target, ["x-forwarded-uri"] = request.target,
-    ["x-auth-request-redirect"] = request.target,
+    ["x-original-method"] = request:method(), ["x-auth-request-redirect"] = request.target,
   }
-  if request.owner.nginx then
-    own.host, own["x-sent-from"] = host, "nginx-ingress-controller"
-    for _, name in ipairs(NOT_SET_BY_NGINX) do own[name] = "" end
+  if is_nginx then
+    own["x-sent-from"] = "nginx-ingress-controller"
+  else
+    own["x-forwarded-method"] = request:method()
+    own["x-original-uri"], own["x-forwarded-uri"] = request.target, request.target
   end
   for _, header in ipairs(settings.request_headers or {}) do
-    own[header[1]] = request:expand(header[2])
+    local name, value = header[1], request:expand(header[2])
+    if not is_nginx or REPLACED[name] then
+      own[name] = value
+    else
+      -- An empty value omits the client's header.
+      if not KEPT[name] then own[name] = own[name] or "" end
+      if value ~= "" then table.insert(added, name .. ": " .. value) end
+    end
   end
   own.connection, own["keelson-host"] = "close", host
   own["keelson-backend"] = request.owner.auth_backend or scheme
@@ -45,10 +58,12 @@ local function subrequest(request, settings)
     if value ~= "" then table.insert(lines, name .. ": " .. value) end
   end
   for name, values in pairs(request:headers()) do
-    if not own[name] and not own[name:gsub("_", "-")] and not OMITTED[name] then
+    local is_omitted = OMITTED[name] or is_nginx and is_withheld(name)
+    if not own[name] and not own[name:gsub("_", "-")] and not is_omitted then
       for index = 0, #values do table.insert(lines, name .. ": " .. values[index]) end
     end
   end
+  table.move(added, 1, #added, #lines + 1, lines)
   return table.concat(lines, "\r\n") .. "\r\n\r\n"
 end
 
@@ -89,6 +104,11 @@ function external_auth.check(request, settings)
   socket:close()
   if not status then return {500} end
   local is_nginx, challenge = request.owner.nginx, (headers["www-authenticate"] or {})[1]
+  -- A variable of nginx joins the values of a repeated header, even those of Set-Cookie.
+  for name, values in pairs(is_nginx and headers or {}) do
+    local text = table.concat(values, ", ")
+    headers[name] = text ~= "" and {text} or nil
+  end
   -- The `add_header` for the cookie replaces those of the server block.
   if is_nginx and request.added_edits and request.added_edits.is_of_server then
     request.added_edits = nil
