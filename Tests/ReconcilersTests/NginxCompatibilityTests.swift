@@ -92,6 +92,36 @@ import Testing
     #expect(clauses.count { $0.contains(bytes: expected) } == 1)
   }
 
+  /// The expected results are from the CORS parser of ingress-nginx.
+  @Test(arguments: [
+    ("$http_origin", "*"), ("https://a.test/", "*"), ("https://a.test\n", "*"), ("*", "*"),
+    ("https://a.test, *", "*"), ("HTTPS://a.test", "*"), ("https://a.test:*", "*"), ("a.test", ""),
+    ("Https://a.test", ""), ("https://a.test https://b.test", ""), ("https://a.*.test", ""),
+    ("a.test, null, app://*.B.test:81,", "null app://*.b.test:81"),
+  ])
+  func `CORS allows the same origins as in ingress-nginx`(value: String, expected: String) {
+    let annotations = ["enable-cors": "true", "cors-allow-origin": value]
+    let translation = translate(annotations)
+    let filter = translation.record.policy.filters.first { $0.name == "cors" }
+    let origins = expected.split(byte: " ").map { JSONValue.string(String($0)) }
+    #expect(filter?.json[1]?["origins"] == .array(origins))
+    #expect(translation.nginx.errors.isEmpty == (value == "*"))
+    #expect(NginxDifferences.clauses(for: ingress(annotations), in: ClusterView()) == [])
+  }
+
+  @Test(arguments: [
+    ("enable-cors", "on", "false"), ("enable-cors", "1", "true"), ("cors-allow-headers", "*", ""),
+    ("cors-allow-methods", "GET , PUT", ""), ("cors-expose-headers", "A\n", ""),
+    ("cors-allow-credentials", "no", "true"), ("cors-max-age", "1h", "1728000"),
+  ])
+  func `a CORS value means the same as in ingress-nginx`(name: String, value: String, same: String)
+  {
+    let filters = [value, same].map {
+      translate(["enable-cors": "true"].merging([name: $0]) { $1 }).record.policy.filters
+    }
+    #expect(filters[0] == filters[1])
+  }
+
   @Test(arguments: ["true", "false", ""])
   func `rules for ModSecurity block the Ingress unless it is disabled`(isEnabled: String) {
     let annotations = ["enable-modsecurity": isEnabled, "modsecurity-snippet": "SecRuleEngine On"]

@@ -12,6 +12,12 @@ extension NginxAnnotations {
       + hostDifferences(in: spec) + failureDifferences
   }
 
+  /// The errors in the values that ingress-nginx may treat differently.
+  public var differingErrors: [String] {
+    let same = ["cors-", "enable-cors "].map { AnnotationReader.prefix + $0 }
+    return errors.filter { policy.nginx == nil || !same.contains(where: $0.hasPrefix(bytes:)) }
+  }
+
   private func has(_ name: String) -> Bool { reader[name]?.isEmpty == false }
 
   private func accessDifferences(paths: [String]) -> [String] {

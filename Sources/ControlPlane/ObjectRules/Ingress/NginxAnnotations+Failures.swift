@@ -35,7 +35,7 @@ extension NginxAnnotations {
   /// Reads `custom-http-errors`, unless the error pages would come from a Service.
   mutating func readCustomErrors() -> [RouteFilter] {
     guard policy.nginx != nil, (reader["default-backend"] ?? "").isEmpty,
-      reader["disable-proxy-intercept-errors"]?.lowercased() != "true"
+      reader["disable-proxy-intercept-errors"].flatMap(NginxValidation.bool) != true
     else { return [] }
     let listed: [Int64]? = reader.readList("custom-http-errors", of: "statuses from 300 to 599") {
       Int64($0).flatMap { (300...599).contains($0) ? $0 : nil }

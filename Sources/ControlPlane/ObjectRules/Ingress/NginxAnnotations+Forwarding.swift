@@ -5,44 +5,6 @@ import Objects
 
 /// The annotations that change requests and responses, or choose the backend.
 extension NginxAnnotations {
-  mutating func readCORS() -> [RouteFilter] {
-    guard reader.readBool("enable-cors") == true else { return [] }
-    let errorCount = reader.errors.count
-    func readTokenList(_ name: String) -> String? {
-      let names = reader.readList(name, of: "names") { RouteFilter.isHTTPToken($0) ? $0 : nil }
-      // ingress-nginx sends the list as it was written.
-      if policy.nginx != nil, names != nil, let text = reader[name], RouteFilter.isHeaderValue(text)
-      {
-        return text
-      }
-      return names?.joined(separator: ", ")
-    }
-    let origins = reader.readList("cors-allow-origin", of: "origins such as https://example.com") {
-      $0 == "*" || (try? URL($0))?.target == "/" ? ($0.removingSuffix("/") ?? $0).lowercased() : nil
-    }
-    let defaultHeaders =
-      "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,"
-      + "Content-Type,Range,Authorization"
-    let headers: [(String, String?)] = [
-      (
-        "allow-methods",
-        readTokenList("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"
-      ), ("allow-headers", readTokenList("cors-allow-headers") ?? defaultHeaders),
-      ("expose-headers", readTokenList("cors-expose-headers")),
-      ("allow-credentials", reader.readBool("cors-allow-credentials") == false ? nil : "true"),
-      (
-        "max-age", String(reader.readInteger("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)
-      ),
-    ]
-    // Do not fall back to the defaults, which could allow more than the invalid value was meant to.
-    guard reader.errors.count == errorCount else { return [] }
-    return [
-      .cors(
-        origins: policy.nginx != nil && origins?.contains("*") == true ? ["*"] : origins ?? ["*"],
-        headers: headers.compactMap { name, value in value.map { ("access-control-\(name)", $0) } })
-    ]
-  }
-
   mutating func readBodyLimit() -> [RouteFilter] {
     let given = reader.readValue("proxy-body-size", "a size such as 8m", NginxUnits.bytes)
     let bytes = given ?? policy.nginx?.bodyBytes ?? 0

@@ -70,12 +70,6 @@ public enum NginxValidation {
         "session-cookie-domain", "session-cookie-name",
       ], .ignoresValue, { consists($0, of: plain + " ") }
     ),
-    (["cors-allow-headers"], .ignoresValue, { consists($0, of: "-_, ") }),
-    (["cors-allow-methods"], .ignoresValue, { consists($0, of: ", ") }),
-    (
-      ["cors-allow-origin"], .ignoresValue,
-      { consists($0, of: "-.:/*, ") && !$0.hasSuffix(bytes: "/") && !$0.contains(bytes: "/,") }
-    ),
     (
       [
         "proxy-connect-timeout", "proxy-read-timeout", "proxy-send-timeout",
@@ -87,16 +81,20 @@ public enum NginxValidation {
     (["proxy-ssl-verify"], .ignoresValue, { ["on", "off", "false"].contains($0) }),
     (
       [
-        "auth-always-set-cookie", "canary", "cors-allow-credentials", "enable-access-log",
-        "enable-cors", "force-ssl-redirect", "preserve-trailing-slash", "session-cookie-secure",
+        "auth-always-set-cookie", "canary", "enable-access-log",
+        "force-ssl-redirect", "preserve-trailing-slash", "session-cookie-secure",
         "ssl-redirect", "use-regex",
       ], .ignoresValue, isBool
     ),
   ]
 
-  private static func isBool(_ text: String) -> Bool {
-    ["true", "True", "TRUE", "false", "False", "FALSE"].contains(text)
+  /// Parses a Boolean value as Go's `strconv.ParseBool` does.
+  static func bool(_ text: String) -> Bool? {
+    if ["1", "t", "T", "true", "True", "TRUE"].contains(text) { return true }
+    return ["0", "f", "F", "false", "False", "FALSE"].contains(text) ? false : nil
   }
+
+  private static func isBool(_ text: String) -> Bool { bool(text) != nil }
 
   private static func isSize(_ text: String) -> Bool {
     let size = text.trimmed.lowercased()
@@ -109,7 +107,7 @@ public enum NginxValidation {
   }
 
   /// Returns whether a text has only ASCII letters, digits and this punctuation.
-  private static func consists(_ text: String, of punctuation: String) -> Bool {
+  static func consists(_ text: String, of punctuation: String) -> Bool {
     text.utf8.allSatisfy {
       (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20)
         || punctuation.utf8.contains($0)

@@ -70,7 +70,8 @@ enum NginxDifferences {
     -> [String]
   {
     let nginx = translation.nginx
-    var clauses = translation.annotations.unsupported + nginx.errors.map { "\($0), and is ignored" }
+    var clauses =
+      translation.annotations.unsupported + nginx.differingErrors.map { "\($0), and is ignored" }
     if !nginx.ignoredDirectives.isEmpty {
       clauses.append("these directives have no effect: \(formatList(nginx.ignoredDirectives))")
     }
