@@ -80,6 +80,13 @@ import Testing
     ("proxy-next-upstream-tries", "0", "at most 10 times"),
     ("proxy-send-timeout", "600", "one timeout"), ("rewrite-target", "$1", "a slash is added"),
     ("configuration-snippet", "proxy_set_header Host $host;", "the default one for host"),
+    ("auth-response-headers", "X-A,\nX-B", "auth-response-headers is accepted"),
+    ("limit-rps", "5 ", "ignores the whole Ingress"),
+    ("default-backend", "shop/web", "ignores the whole Ingress"),
+    ("proxy-next-upstream", "error  timeout", "ignores the annotation"),
+    ("proxy-next-upstream-tries", "2\n", "ignores the annotation"),
+    ("proxy-buffer-size", "8k\n", "ignores the annotation"),
+    ("auth-tls-verify-client", "optional\n", "ignores the annotation"),
     ("load-balance", "leastconn", "ignores the whole Ingress"),
     ("client-body-buffer-size", "1MB", "ignores the whole Ingress"),
     ("custom-http-errors", "302,404", "ignores the whole Ingress"),
@@ -120,6 +127,21 @@ import Testing
       translate(["enable-cors": "true"].merging([name: $0]) { $1 }).record.policy.filters
     }
     #expect(filters[0] == filters[1])
+  }
+
+  @Test(arguments: [("force-ssl-redirect", "true", "yes"), ("proxy-read-timeout", "600", "1h")])
+  func `an invalid value gets that of the class`(name: String, inherited: String, own: String) {
+    let annotations = JSONObject(distinct: [
+      .init(name: NginxClassSettings.annotation, value: .string(NginxClassSettings.value)),
+      .init(name: AnnotationReader.prefix + name, value: .string(inherited)),
+    ])
+    let json: JSONValue = ["metadata": ["name": "nginx", "annotations": .object(annotations)]]
+    let ingressClass = StoredObject(
+      key: .object(ObjectKey(IngressClasses.kind, name: "nginx")),
+      json: json.object ?? JSONObject(), createRevision: 1, modRevision: 1)
+    let translation = IngressTranslation(
+      ingress([name: own]), settings: NginxClassSettings(of: ingressClass), in: ClusterView())
+    #expect(translation.record.policy.filters == translate([name: inherited]).record.policy.filters)
   }
 
   @Test(arguments: ["true", "false", ""])

@@ -6,6 +6,8 @@ import Objects
 /// invalid.
 struct AnnotationReader {
   var annotations: [String: String]
+  /// The annotations of the class, which replace invalid values.
+  var inherited: [String: String] = [:]
   private(set) var handled: Set<String> = []
   var errors: [String] = []
   /// The variables that the snippets define.
@@ -18,7 +20,7 @@ struct AnnotationReader {
   /// Returns the value without marking the annotation as read.
   subscript(name: String) -> String? { annotations[Self.prefix + name].map { String($0.trimmed) } }
 
-  /// Returns nil if the annotation is absent, empty or invalid.
+  /// Returns nil if the annotation is absent or empty, or if it is invalid and not inherited.
   mutating func readValue<Value>(_ name: String, _ expected: String, _ parse: (String) -> Value?)
     -> Value?
   {
@@ -26,7 +28,7 @@ struct AnnotationReader {
     guard let text = annotations[Self.prefix + name]?.trimmed, !text.isEmpty else { return nil }
     if let value = parse(String(text)) { return value }
     errors.append("\(Self.prefix)\(name) must be \(expected)")
-    return nil
+    return inherited[Self.prefix + name].flatMap { parse(String($0.trimmed)) }
   }
 
   mutating func readText(

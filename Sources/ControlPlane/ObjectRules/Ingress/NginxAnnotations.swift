@@ -69,6 +69,7 @@ public struct NginxAnnotations {
   init(of ingress: JSONObject, settings: NginxClassSettings, configMaps: ConfigMapLookup) {
     let (meta, spec) = (ObjectMeta(of: ingress), NetworkingV1.Ingress(ingress).spec)
     reader = AnnotationReader(annotations: settings.completing(meta.annotations))
+    reader.inherited = settings.inherited
     namespace = meta.namespace
     hasFixedHosts =
       !spec.rules.isEmpty && !spec.rules.map(\.host).contains(where: HostPatternSet.isPattern)

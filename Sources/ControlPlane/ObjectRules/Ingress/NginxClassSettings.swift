@@ -7,7 +7,7 @@ public struct NginxClassSettings {
   /// Nil if the class has Keelson's own defaults.
   public private(set) var defaults: IngressPolicy.NginxDefaults?
   /// The annotations that apply to an Ingress that does not have them.
-  private var inherited: [String: String] = [:]
+  private(set) var inherited: [String: String] = [:]
   /// The class's other ingress-nginx annotations, which have no effect.
   private(set) var unsupported: [String: String] = [:]
   /// The errors in the settings for HSTS and underscores, which then keep their defaults.

@@ -27,7 +27,16 @@ public enum NginxValidation {
     (["auth-realm"], .dropsIngress, { consists($0, of: plain + " ") }),
     (["auth-tls-error-page"], .dropsIngress, { consists($0, of: "-._/:") }),
     (["auth-tls-match-cn"], .dropsIngress, { $0.hasPrefix(bytes: "CN=") }),
-    (["auth-type", "auth-secret-type"], .dropsIngress, { $0 == $0.lowercased() }),
+    (["auth-type", "auth-secret-type"], .dropsIngress, isLowercaseWord),
+    (["default-backend"], .dropsIngress, { consists($0, of: "-") }),
+    (["limit-allowlist", "limit-whitelist"], .dropsIngress, hasNoEmptyItem),
+    (
+      [
+        "limit-connections", "limit-rpm", "limit-rps", "permanent-redirect-code",
+        "temporal-redirect-code",
+      ],
+      .dropsIngress, { Int($0) != nil }
+    ),
     (["permanent-redirect", "temporal-redirect"], .dropsIngress, { consists($0, of: url) }),
     (["x-forwarded-prefix"], .dropsIngress, { consists($0, of: plain + " $") }),
     (["upstream-hash-by"], .dropsIngress, { consists($0, of: "-_${} ") }),
@@ -46,13 +55,14 @@ public enum NginxValidation {
     (["custom-http-errors"], .dropsIngress, isListOfErrors),
     (
       ["auth-proxy-set-headers", "auth-tls-secret", "custom-headers", "proxy-ssl-secret"],
-      .deniesRequests, { $0.contains(byte: "/") }
+      .deniesRequests, { $0.contains(byte: "/") && consists($0, of: plain) }
     ),
-    (["auth-method"], .deniesRequests, { $0 == $0.uppercased() }),
+    (["auth-method"], .deniesRequests, { $0 == $0.uppercased() && consists($0, of: " ") }),
+    (["auth-response-headers"], .deniesRequests, { consists($0, of: "-_, ") }),
+    (["auth-secret"], .deniesRequests, { consists($0, of: plain + " ") }),
     (
       ["allowlist-source-range", "denylist-source-range", "whitelist-source-range"],
-      .deniesRequests,
-      { $0.split(byte: ",", omittingEmptySubsequences: false).allSatisfy { !$0.trimmed.isEmpty } }
+      .deniesRequests, hasNoEmptyItem
     ),
     (["auth-signin"], .ignoresValue, { consists($0, of: url + " $") }),
     (["rewrite-target", "app-root"], .ignoresValue, { consists($0, of: plain + "$") }),
@@ -72,12 +82,22 @@ public enum NginxValidation {
     ),
     (
       [
-        "proxy-connect-timeout", "proxy-read-timeout", "proxy-send-timeout",
+        "auth-tls-verify-depth", "canary-weight", "canary-weight-total", "limit-burst-multiplier",
+        "proxy-connect-timeout", "proxy-next-upstream-timeout", "proxy-next-upstream-tries",
+        "proxy-read-timeout", "proxy-send-timeout",
         "session-cookie-expires", "session-cookie-max-age",
       ], .ignoresValue, { Int($0) != nil }
     ),
-    (["proxy-body-size"], .ignoresValue, { consists($0, of: " ") }),
-    (["affinity", "auth-tls-verify-client", "satisfy"], .ignoresValue, { $0 == $0.lowercased() }),
+    (["proxy-body-size", "proxy-buffer-size"], .ignoresValue, { consists($0, of: " ") }),
+    (
+      ["canary-by-header-pattern"], .ignoresValue, { consists($0, of: plain + #"^$[](){}*+?|&=\"#) }
+    ),
+    (
+      ["proxy-next-upstream"], .ignoresValue,
+      { consists($0, of: "_ ") && !(" " + $0).contains(bytes: "  ") }
+    ),
+    (["affinity", "satisfy"], .ignoresValue, { $0 == $0.lowercased() }),
+    (["auth-tls-verify-client"], .ignoresValue, isLowercaseWord),
     (["proxy-ssl-verify"], .ignoresValue, { ["on", "off", "false"].contains($0) }),
     (
       [
@@ -95,6 +115,14 @@ public enum NginxValidation {
   }
 
   private static func isBool(_ text: String) -> Bool { bool(text) != nil }
+
+  private static func isLowercaseWord(_ text: String) -> Bool {
+    text == text.lowercased() && consists(text, of: "-_ ")
+  }
+
+  private static func hasNoEmptyItem(_ text: String) -> Bool {
+    text.split(byte: ",", omittingEmptySubsequences: false).allSatisfy { !$0.trimmed.isEmpty }
+  }
 
   private static func isSize(_ text: String) -> Bool {
     let size = text.trimmed.lowercased()
