@@ -96,8 +96,8 @@ extension NginxAnnotations {
     let items = text.split(byte: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
     if let item = items.first(where: { !Self.isOrigin($0) }) {
       reader.errors.append(
-        "\(AnnotationReader.prefix)cors-allow-origin has the item \(item.prefix(100)), which is not "
-          + "an origin such as https://example.com")
+        "\(AnnotationReader.prefix)cors-allow-origin has the item \(item.prefix(100)), which is "
+          + "not an origin such as https://example.com")
     }
     return items.filter(Self.isOrigin).map { $0.lowercased() }
   }

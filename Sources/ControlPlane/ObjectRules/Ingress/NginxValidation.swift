@@ -98,6 +98,7 @@ public enum NginxValidation {
     ),
     (["affinity", "satisfy"], .ignoresValue, { $0 == $0.lowercased() }),
     (["auth-tls-verify-client"], .ignoresValue, isLowercaseWord),
+    (["session-cookie-samesite"], .ignoresValue, { ["None", "Lax", "Strict"].contains($0) }),
     (["proxy-ssl-verify"], .ignoresValue, { ["on", "off", "false"].contains($0) }),
     (
       [
