@@ -82,6 +82,7 @@ public struct NginxAnnotations {
     let certificate = readClientCertificate()
     readBackendTLS()
     readCanary()
+    policy.usesPassthrough = reader.readBool("ssl-passthrough") == true
     securityErrors = exchange(&reader.errors, with: settings.errors)
     let customHeaders = readCustomHeaders(configMaps)
     rewriteTarget = reader.readURLTemplate("rewrite-target")
@@ -95,8 +96,12 @@ public struct NginxAnnotations {
     replacedHeaders = Set(snippets.all.flatMap(\.replacedHeaders)).sorted()
     policy.headerBytes = max(policy.headerBytes, snippets.all.map(\.headerBytes).max() ?? 0)
     if snippets.server.keepsUnderscores { policy.nginx?.keepsUnderscores = true }
+    if policy.usesPassthrough, let error = passthroughError(in: spec) {
+      securityErrors.append(error)
+    }
     policy.requiresVersion2 =
-      policy.nginx != nil || policy.filters.contains(where: \.requiresVersion2)
+      policy.nginx != nil || policy.usesPassthrough
+      || policy.filters.contains(where: \.requiresVersion2)
   }
 
   /// Reads the remaining filters, and puts all into the order in which they run.

@@ -83,6 +83,7 @@ public enum NginxValidation {
       ], .ignoresValue, { Int($0) != nil }
     ),
     (["proxy-body-size"], .ignoresValue, { consists($0, of: " ") }),
+    (["ssl-passthrough"], .ignoresValue, isBool),
     (["affinity", "auth-tls-verify-client", "satisfy"], .ignoresValue, { $0 == $0.lowercased() }),
     (["proxy-ssl-verify"], .ignoresValue, { ["on", "off", "false"].contains($0) }),
     (

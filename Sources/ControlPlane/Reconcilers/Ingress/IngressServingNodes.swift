@@ -43,7 +43,7 @@ struct IngressServingNodes {
         report.revision >= stored.createRevision
       else { continue }
       let lacksFilters = needsFilters && !report.supportsFilters
-      if lacksFilters || record.policy.usesVersion2 && report.version < 2 {
+      if lacksFilters || report.version < record.policy.version {
         addProblem(
           .notServed, "\(node.title) runs an earlier release that lacks these features; upgrade it")
         let isRestricted = record.policy.restrictsAccess || !record.listeners.isEmpty

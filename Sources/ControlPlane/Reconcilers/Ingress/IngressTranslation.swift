@@ -20,6 +20,8 @@ struct IngressTranslation {
   private var resolver: BackendResolver
   /// Many certificates can use the same large Secret, so each is parsed once.
   private var secrets: [String: IngressSecret] = [:]
+  /// The Service ports that receive the connections of `ssl-passthrough`, and thus expect TLS.
+  private var passthroughPorts: [String: Set<IntOrString>] = [:]
   /// A lower bound on the encoded size of `record`.
   private var bytes = 0
 
@@ -101,6 +103,11 @@ struct IngressTranslation {
   // MARK: - Rules
 
   private mutating func addRoutes(of spec: NetworkingV1.IngressSpec, hosts: [String]) {
+    if nginx.policy.usesPassthrough {
+      for service in NginxAnnotations.rootBackends(in: spec).values.compactMap(\.service) {
+        passthroughPorts[service.name, default: []].insert(Self.port(of: service))
+      }
+    }
     for rule in spec.rules {
       for path in rule.http?.paths ?? [] where bytes <= NodeIngressRecords.bytesMax {
         addRoute(path, host: rule.host)
@@ -164,14 +171,21 @@ struct IngressTranslation {
     _ host: String, _ match: IngressRoute.Match, to reference: NetworkingV1.IngressBackend
   ) -> IngressRoute {
     do throws(IngressProblem) {
-      guard let name = reference.service?.name, let port = reference.service?.port else {
+      guard let service = reference.service else {
         throw IngressProblem(
           .badBackend, "resource backends are not supported; use a Service backend")
       }
-      let requested: IntOrString =
-        port.name.isEmpty ? .int(Int32(port.number)) : .string(port.name)
+      let (name, requested) = (service.name, Self.port(of: service))
+      let isPassthrough = passthroughPorts[name]?.contains(requested) == true
       let backend = try resolveBackend(
-        ObjectKey(.service, namespace: namespace, name: name), port: requested)
+        ObjectKey(.service, namespace: namespace, name: name), port: requested,
+        usesTLS: isPassthrough)
+      if isPassthrough, !backend.externalHost.isEmpty {
+        throw IngressProblem(
+          .badBackend,
+          "service/\(name) names an external host, which ssl-passthrough does not support; use a "
+            + "Service with an EndpointSlice")
+      }
       var route = IngressRoute(host: host, match, to: backend)
       if [.https, .h2].contains(backend.scheme), nginx.sendsServerName {
         let own = backend.externalHost.isEmpty ? "\(name).\(namespace).svc" : backend.externalHost
@@ -185,11 +199,18 @@ struct IngressTranslation {
     }
   }
 
-  private mutating func resolveBackend(_ service: ObjectKey, port: IntOrString?)
+  private static func port(of service: NetworkingV1.IngressServiceBackend) -> IntOrString {
+    service.port.name.isEmpty ? .int(Int32(service.port.number)) : .string(service.port.name)
+  }
+
+  private mutating func resolveBackend(
+    _ service: ObjectKey, port: IntOrString?, usesTLS: Bool = false
+  )
     throws(IngressProblem) -> IngressRoute.Backend
   {
     // ingress-nginx does not read a port's `appProtocol`.
-    let scheme = nginx.backendScheme ?? (hasNginxDefaults ? .http : nil)
+    var scheme = nginx.backendScheme ?? (hasNginxDefaults ? .http : nil)
+    if usesTLS { scheme = scheme == .h2c || scheme == .h2 ? .h2 : .https }
     var backend = try resolver.resolveBackend(service, port: port, scheme: scheme)
     if record.policy.upstream != IngressPolicy.UpstreamSettings() {
       backend.setOwner(ingress.meta.name, in: namespace)

@@ -7,7 +7,7 @@ import Objects
 import ReconcilerKit
 
 /// Describes how Keelson serves an Ingress differently from ingress-nginx with its default
-/// configuration and with snippets allowed, for `keelson plan` and `keelson why`.
+/// configuration and with snippets and passthrough allowed, for `keelson plan` and `keelson why`.
 ///
 /// A missing Service or Secret is no difference, so exported Ingresses can be checked alone.
 enum NginxDifferences {

@@ -57,12 +57,17 @@ extension ObjectStatusExplainer {
         "'keelson proxy' has not loaded it on any node yet", suggestion: hint)
       return (explainMissingLeader(of: "ingress") ?? nodeCause ?? wait).prependingEffect(state)
     }
+    for (host, backend) in record.passthroughBackends.sorted(by: { $0.key < $1.key }) {
+      guard let cause = explainMissingEndpoints(of: backend) else { continue }
+      return cause.prependingEffect("\(ingress.title) closes the TLS connections for \(host)")
+    }
     for backend in record.routes.flatMap(\.backends) {
       guard let cause = explainMissingEndpoints(of: backend) else { continue }
       return cause.prependingEffect("\(ingress.title) returns 503")
     }
+    let mode = record.policy.usesPassthrough ? ", with TLS passthrough" : ""
     return StatusExplanation(
-      "\(ingress.title) is served at \(formatList(placement.addresses))", suggestion: hint)
+      "\(ingress.title) is served at \(formatList(placement.addresses))\(mode)", suggestion: hint)
   }
 
   /// Returns nil if the backend is external, or if its port has a ready endpoint.

@@ -147,7 +147,7 @@ struct HAProxyDriver: Sendable {
     let files = HAProxyFiles(
       table, endpoints: desired.endpoints, hasIPv6: IPSysctls.families.contains(.v6),
       internalRanges: internalRanges(desired.internalAddresses),
-      nodeAddress: nodeAddress)
+      nodeAddress: nodeAddress, replacing: running?.table)
     for (name, text) in files.all { try Files.replace(haproxy.filePath(name), with: Bytes(text)) }
     let used = table.backends
     running = RunningProcess(

@@ -11,6 +11,8 @@ public struct HAProxyFiles {
   private let internalRanges: [IPRange]
   /// The node's IPv4 address.
   private let nodeAddress: IPAddress?
+  /// Whether the process that is being replaced uses passthrough.
+  private let replacesPassthrough: Bool
 
   public static let configurationName = "haproxy.cfg"
   public static let fallbackCertificate = "fallback.pem"
@@ -32,10 +34,12 @@ public struct HAProxyFiles {
   /// The part of each buffer that is kept free for the headers that filters add.
   private static let addedHeaderBytes: Int64 = 12 << 10
 
+  /// `previous` is the table of the running process.
   public init(
     _ table: RouteTable, endpoints: BackendEndpoints, hasIPv6: Bool, internalRanges: [IPRange],
-    nodeAddress: IPAddress?
+    nodeAddress: IPAddress?, replacing previous: RouteTable? = nil
   ) {
+    replacesPassthrough = previous?.passthrough.backends.isEmpty == false
     (self.table, self.endpoints, self.hasIPv6) = (table, endpoints, hasIPv6)
     (self.internalRanges, self.nodeAddress) = (internalRanges, nodeAddress)
   }
@@ -47,18 +51,23 @@ public struct HAProxyFiles {
     if table.limitsRate { sections.append(Self.limitTable) }
     if table.hasExternalDestinations { sections.append("resolvers host\n  parse-resolv-conf") }
     if table.usesExternalAuth { sections.append(Self.authentication) }
+    if usesPassthrough { sections.append(passthrough) }
     sections += [Self.requestRing] + backends
     let ranges: String = internalRanges.map { "\($0)\n" }.joined()
     let directHosts = table.directHosts
     let hosts: String = directHosts.map { "\($0.key) \($0.backend.name)\n" }.joined()
     let series: String = directHosts.map { "\($0.key) \($0.series)\n" }.joined()
     let proxies: String = table.trustedProxies.map { "\($0)\n" }.joined()
-    let generated: [(name: String, text: String)] = [
+    var generated: [(name: String, text: String)] = [
       (Self.internalList, ranges), ("own.map", ownDestinations),
       ("data.lua", "return \(LuaLiteral.text(of: table.luaData))\n"), ("hosts.map", hosts),
       ("series.map", series), ("proxies.list", proxies), ("certificates.list", certificates),
       (Self.configurationName, sections.joined(separator: "\n\n") + "\n"),
     ]
+    if usesPassthrough {
+      let lines: [String] = table.passthrough.backends.map { "\($0.key) \($0.value.name)\n" }
+      generated.insert(("passthrough.map", lines.sorted().joined()), at: 0)
+    }
     let scripts = embeddedFiles.map { (name: $0.key, text: $0.value) }
     return scripts.sorted { $0.name < $1.name } + generated
   }
@@ -116,22 +125,31 @@ public struct HAProxyFiles {
       timeout tunnel 1h
     """
 
+  private func binds(port: UInt16, options: String) -> [String] {
+    ["bind 0.0.0.0:\(port) \(options)"] + (hasIPv6 ? ["bind [::]:\(port) v6only \(options)"] : [])
+  }
+
+  private static let proxyProtocol =
+    "tcp-request connection expect-proxy layer4 if { src -f proxies.list }"
+
   private var listeners: String {
-    let families = [("0.0.0.0", "")] + (hasIPv6 ? [("[::]", " v6only")] : [])
     // The script decides about client certificates, so that it can respond with an error.
     let verification = resumesSessions ? "" : " no-tls-tickets ca-ignore-err all crt-ignore-err all"
     let tlsOptions = " ssl crt-list certificates.list alpn h2,http/1.1" + verification
-    let binds = table.listeners.flatMap { listener in
+    var lines = ["frontend ingress"]
+    for listener in table.listeners where !usesPassthrough || listener.port != table.ports.https {
       let tls = listener.usesTLS ? tlsOptions : ""
-      return families.map {
-        "bind \($0):\(listener.port)\($1) name \(table.name(of: listener))\(tls)"
-      }
+      lines += binds(port: listener.port, options: "name \(table.name(of: listener))\(tls)")
     }
-    let lines =
-      ["frontend ingress"] + binds + [
-        "bind unix@\(Self.jail)/relay.sock name relay user haproxy mode 600",
-        "tcp-request connection expect-proxy layer4 if { src -f proxies.list }",
-      ]
+    // The old process may still be waiting for the server name of a connection.
+    if usesPassthrough || replacesPassthrough {
+      lines.append(
+        "bind unix@\(Self.jail)/tls.sock name https user haproxy mode 600 accept-proxy\(tlsOptions)"
+      )
+    }
+    lines += [
+      "bind unix@\(Self.jail)/relay.sock name relay user haproxy mode 600", Self.proxyProtocol,
+    ]
     return (lines + Self.logging + [table.logsAccess ? Self.accessLog : "log-format -"])
       .joined(separator: "\n  ")
   }
@@ -284,6 +302,39 @@ public struct HAProxyFiles {
       server plain 0.0.0.0:0 weight 0
       server tls 0.0.0.0:0 ssl sni var(txn.sni) verify required ca-file @system-ca
     """#
+
+  private var usesPassthrough: Bool { !table.passthrough.backends.isEmpty }
+
+  /// The sections that accept the connections of the HTTPS port while any host uses passthrough.
+  /// Those for other hosts go to the frontend `ingress`, with the client's address. That frontend
+  /// has the timeouts, but cannot end a connection whose client has stopped reading; `tcp-ut` does.
+  private var passthrough: String {
+    """
+    defaults connections
+      mode tcp
+      balance roundrobin
+      option redispatch 1
+      retries 3
+      timeout connect 3s
+      timeout client 5m
+      timeout server 5m
+      timeout client-fin 30s
+      timeout server-fin 5m
+      timeout tunnel 1h
+
+    frontend passthrough from connections
+      \(binds(port: table.ports.https, options: "tcp-ut 1h").joined(separator: "\n  "))
+      \(Self.proxyProtocol)
+      tcp-request inspect-delay 30s
+      tcp-request content accept if { req.ssl_sni -m found }
+      use_backend %[req.ssl_sni,lower,map_str(passthrough.map)]
+      default_backend termination
+
+    backend termination from connections
+      timeout tunnel 24d
+      server ingress unix@/tls.sock send-proxy-v2
+    """
+  }
 
   private var backends: [String] {
     let defaults = """

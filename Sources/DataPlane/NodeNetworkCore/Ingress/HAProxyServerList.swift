@@ -18,7 +18,9 @@ public struct HAProxyServerList {
   public var listCommand: String { "show servers state \(name)" }
 
   func backendSection(with endpoints: [IPEndpoint: Int]) -> String {
-    var lines = ["backend \(name) from services"] + retryLines
+    var lines =
+      backend.scheme == .tcp
+      ? ["backend \(name) from connections"] : ["backend \(name) from services"] + retryLines
     if let seconds = settings.connectSeconds { lines.append("timeout connect \(seconds)s") }
     if settings.limitsBody { lines.append("filter lua.body_limit") }
     if hasDeadline { lines.append("filter lua.deadline") }
@@ -143,7 +145,7 @@ public struct HAProxyServerList {
     let tls =
       " ssl sni var(txn.sni) verify \(verification)" + (clientFile.map { " crt \($0)" } ?? "")
     return switch backend.scheme {
-    case .http: ""
+    case .http, .tcp: ""
     case .h2c: " proto h2"
     case .https: tls
     case .h2: tls + " alpn h2"

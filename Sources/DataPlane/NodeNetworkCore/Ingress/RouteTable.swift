@@ -9,6 +9,7 @@ public struct RouteTable: Equatable, Sendable {
   /// The routes, in their order of precedence within a host.
   private(set) var entries: [RouteEntry] = []
   let hosts: HostSettings
+  let passthrough: PassthroughHosts
   /// The nginx-style locations of the hosts that have an access-restricted or blocked rule, or
   /// whose paths match as in nginx.
   private(set) var locations: [NginxLocation] = []
@@ -33,16 +34,13 @@ public struct RouteTable: Equatable, Sendable {
     /// The route's name in `RequestMetrics`.
     let series: String?
     var route: IngressRoute
-    /// Whether the route's requests fail, because it has no backend and no response of its own.
     let isBlocked: Bool
     /// Whether requests find the route through its `NginxLocation`s.
     var matchesAsNginx = false
 
     init(_ route: IngressRoute, of owner: String, policy: IngressPolicy, id: Int) {
       (self.id, self.owner, self.route, series) = (id, owner, route, route.series(in: owner))
-      isBlocked =
-        route.targets.allSatisfy { $0.backend == nil }
-        && !(policy.filters + route.filters).contains(where: \.alwaysResponds)
+      isBlocked = route.isBlocked(under: policy)
     }
   }
 
@@ -73,6 +71,7 @@ public struct RouteTable: Equatable, Sendable {
     }
     ranked.removeAll { $0.value.policy.canary != nil }
     hosts = HostSettings(ranked, certificateStatuses: certificateStatuses, faults: &faults)
+    passthrough = PassthroughHosts(ranked, faults: &faults)
     var claims: [RouteMatchKey: RouteEntry] = [:]
     var ingressRules: [String: [RouteEntry]] = [:]
     for (name, record) in ranked {
@@ -85,7 +84,8 @@ public struct RouteTable: Equatable, Sendable {
       for listener in record.listeners { found += addListener(listener, of: name) }
       for var route in record.routes {
         if route.isPlaceholder, hosts.omitsPlaceholder(for: route.host) { continue }
-        if !canConnect { (route.targets, route.canary) = ([], nil) }
+        let isRefused = passthrough.refusedHosts[name]?.contains(route.host) == true
+        if !canConnect || isRefused { (route.targets, route.canary) = ([], nil) }
         if route.deadlineMilliseconds != nil { backendsWithDeadline.formUnion(route.backends) }
         var entry = RouteEntry(route, of: name, policy: record.policy, id: entries.count)
         let isIngressRule = route.listener == nil && !route.isChallenge
@@ -287,6 +287,7 @@ public struct RouteTable: Equatable, Sendable {
 
   public var backends: Set<IngressRoute.Backend> {
     Set(entries.flatMap(\.route.backends) + settingsByIngress.values.flatMap(\.policy.backends))
+      .union(passthrough.backends.values)
   }
 
   public func servers(of backend: IngressRoute.Backend) -> HAProxyServerList {

@@ -24,8 +24,11 @@ public struct IngressPolicy: Hashable, Sendable {
   public var canary: CanaryRule?
   /// The size of the request or response headers that must be accepted, or 0 for the default.
   public var headerBytes: Int64 = 0
-  /// Whether nodes before `IngressReport.currentVersion` must fail the record's requests.
+  /// Whether nodes before version 2 of `IngressReport` must fail the record's requests.
   public var requiresVersion2 = false
+  /// Whether the TLS connections for each host go unchanged to the backend of its path `/`. Nodes
+  /// before version 3 fail the record's requests.
+  public var usesPassthrough = false
   /// The password hashes for `RouteFilter.basicAuth`, by user name.
   public var users: [String: PasswordHash] = [:]
   /// The Service that `RouteFilter.externalAuth` calls.
@@ -69,8 +72,12 @@ public struct IngressPolicy: Hashable, Sendable {
     public var certificates: [IngressRecord.Certificate] { [authority, client].compactMap(\.self) }
   }
 
-  /// The filter that makes older nodes fail all requests, because they do not have it.
+  /// The filters that make older nodes fail all requests, because they do not have them.
   private static let version2Filter = RouteFilter("version_2", true)
+  private static let passthroughFilter = RouteFilter("passthrough", true)
+  /// The source ranges that cert-manager sets on the Ingresses for its ACME challenges.
+  private static let allClientsFilter = RouteFilter.restrictClients(
+    ["0.0.0.0/0", "::/0"].compactMap { IPRange($0) }, areAllowed: true)
 
   public init() {}
 
@@ -78,11 +85,14 @@ public struct IngressPolicy: Hashable, Sendable {
 
   public var limitsRate: Bool { filters.contains { $0.uses("rate_limit") } }
 
-  /// Whether nodes before `IngressReport.currentVersion` would lack any of the settings.
+  /// Whether nodes before version 2 of `IngressReport` would lack any of the settings.
   public var usesVersion2: Bool {
     requiresVersion2 || !forwardingFilters.isEmpty || !aliases.isEmpty || canary != nil
       || fallbackBackend != nil || upstream.retries != nil
   }
+
+  /// The lowest `IngressReport.version` that has all of the settings.
+  public var version: Int64 { usesPassthrough ? 3 : usesVersion2 ? 2 : 1 }
 
   public var backends: [IngressRoute.Backend] {
     [authBackend, fallbackBackend].compactMap(\.self)
@@ -91,10 +101,17 @@ public struct IngressPolicy: Hashable, Sendable {
 
   public var restrictsAccess: Bool { filters.contains(where: \.restrictsAccess) }
 
+  /// Whether any filter, including those for whole hosts, can keep a request from the backend.
+  public var hasRestrictingFilter: Bool {
+    (hostFilters + filters).contains { $0.restrictsAccess && $0 != Self.allClientsFilter }
+  }
+
   init(_ json: JSONValue) {
     filters = json.arrayMember("filters").map(RouteFilter.init)
     requiresVersion2 = filters.first == Self.version2Filter
     if requiresVersion2 { filters.removeFirst() }
+    usesPassthrough = filters.first == Self.passthroughFilter
+    if usesPassthrough { filters.removeFirst() }
     for user in json["users"]?.object?.members ?? [] {
       users[user.name] = user.value.string.flatMap(PasswordHash.init)
     }
@@ -162,8 +179,9 @@ public struct IngressPolicy: Hashable, Sendable {
 
   var json: JSONValue {
     var json = JSONObject()
-    json["filters"] = .array(
-      ((requiresVersion2 ? [Self.version2Filter] : []) + filters).map(\.json))
+    var markers = requiresVersion2 ? [Self.version2Filter] : []
+    if usesPassthrough { markers.append(Self.passthroughFilter) }
+    json["filters"] = .array((markers + filters).map(\.json))
     let sorted = users.sorted { $0.key < $1.key }
     json["users"] = .object(
       JSONObject(distinct: sorted.map { .init(name: $0, value: .string($1.text)) }))

@@ -108,7 +108,21 @@ public struct IngressRecord: Hashable, Sendable {
   }
 
   public var backends: [IngressRoute.Backend] {
-    routes.flatMap(\.backends) + policy.backends
+    routes.flatMap(\.backends) + policy.backends + passthroughBackends.values
+  }
+
+  /// The backends for TLS passthrough, by exact host. External hosts are excluded, because their
+  /// addresses are checked only for HTTP requests.
+  public var passthroughBackends: [String: IngressRoute.Backend] {
+    guard policy.usesPassthrough else { return [:] }
+    var result: [String: IngressRoute.Backend] = [:]
+    for route in routes where route.match.path == "/" && result[route.host] == nil {
+      guard let backend = route.targets.first?.backend, backend.externalHost.isEmpty,
+        !HostPatternSet.isPattern(route.host)
+      else { continue }
+      result[route.host] = .init(service: backend.service, port: backend.port, scheme: .tcp)
+    }
+    return result
   }
 
   public var allCertificates: [Certificate] {

@@ -17,7 +17,7 @@ public struct IngressReport: Equatable, Sendable {
   /// The version of the record format that the node understands.
   public private(set) var version = Self.currentVersion
 
-  public static let currentVersion: Int64 = 2
+  public static let currentVersion: Int64 = 3
 
   /// These limits keep a report well below the store's maximum value size.
   private static let recordsMax = 300

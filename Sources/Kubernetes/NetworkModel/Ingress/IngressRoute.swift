@@ -121,7 +121,8 @@ public struct IngressRoute: Hashable, Sendable {
 
     init?(_ json: JSONValue?) {
       let names = (json?.array ?? []).compactMap(\.string)
-      guard names.count >= 4, names.allSatisfy(isDNSName), let scheme = Scheme(rawValue: names[3])
+      guard names.count >= 4, names.allSatisfy(isDNSName), let scheme = Scheme(rawValue: names[3]),
+        scheme != .tcp
       else { return nil }
       self.init(
         service: ServiceName(namespace: names[0], name: names[1]), port: names[2], scheme: scheme)
@@ -139,6 +140,8 @@ public struct IngressRoute: Hashable, Sendable {
 
   public enum Scheme: String, Sendable {
     case http, h2c, https, h2
+    /// The scheme of `IngressRecord.passthroughBackends`. No stored backend has it.
+    case tcp
   }
 
   public init(host: String, _ match: Match, to backend: Backend?) {
@@ -155,6 +158,12 @@ public struct IngressRoute: Hashable, Sendable {
   public var isChallenge: Bool { filters.first?.name == "acme_challenge" }
 
   public var backends: [Backend] { (targets.map(\.backend) + [canary?.backend]).compactMap(\.self) }
+
+  /// Returns whether requests fail, because the route has no backend and no response of its own.
+  public func isBlocked(under policy: IngressPolicy) -> Bool {
+    targets.allSatisfy { $0.backend == nil }
+      && !(policy.filters + filters).contains(where: \.alwaysResponds)
+  }
 
   /// Whether ingress-nginx would read all paths of the host as regular expressions.
   public var makesHostRegex: Bool {

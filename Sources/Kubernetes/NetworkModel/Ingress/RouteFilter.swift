@@ -47,7 +47,7 @@ public struct RouteFilter: Hashable, Sendable {
       || name == "redirect" && json[1]?["path"]?.string == nil
   }
 
-  /// Whether nodes before `IngressReport.currentVersion` would not apply the filter correctly.
+  /// Whether nodes before version 2 of `IngressReport` would not apply the filter correctly.
   public var requiresVersion2: Bool {
     !Self.version1Names.contains(name) || json[1]?["request_headers"] != nil
   }

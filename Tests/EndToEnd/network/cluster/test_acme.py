@@ -90,6 +90,12 @@ class Certificates(GatewayCase):
             self.await_certificate(host, result)
         self.await_event("two", "CertificateIssued")
 
+    @lab.slow(30)
+    def test_issues_for_a_host_with_passthrough(self):
+        annotations = {"keelson.dev/https-redirect": "true", "nginx.ingress.kubernetes.io/ssl-passthrough": "true"}
+        self.ingress("pass", rule("pass.test", "a"), annotations=REQUEST | annotations, tls=[{"secretName": "pass"}])
+        self.await_event("pass", "CertificateIssued")
+
     def test_reports_what_it_cannot_issue(self):
         own = {"note": base64.b64encode(b"keep").decode()}
         self.secret("own", own)
