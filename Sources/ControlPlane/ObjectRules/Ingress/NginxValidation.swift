@@ -104,7 +104,7 @@ public enum NginxValidation {
       [
         "auth-always-set-cookie", "canary", "enable-access-log",
         "force-ssl-redirect", "preserve-trailing-slash", "session-cookie-secure",
-        "ssl-redirect", "use-regex",
+        "ssl-passthrough", "ssl-redirect", "use-regex",
       ], .ignoresValue, isBool
     ),
   ]
