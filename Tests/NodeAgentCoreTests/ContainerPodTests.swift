@@ -155,6 +155,21 @@ import Testing
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
+  @Test(arguments: [(#"{"name":"card","resourceClaimName":"card"}"#, "Running"), ("", "Failed")])
+  func `only claims make the terminal phase wait for the teardown`(claim: String, phase: String)
+    throws
+  {
+    var harness = harness()
+    put(&harness, spec: #""activeDeadlineSeconds":5,"resourceClaims":[\#(claim)],"#)
+    harness.node.host.settings.failures = .always
+    harness.advance(.seconds(10))
+    #expect(try status(harness)["containerStatuses"]?[0]?["state"]?["terminated"] != nil)
+    #expect(try harness.phase("u1") == phase)
+    harness.node.host.settings.failures = .never
+    harness.advance(.seconds(30))
+    #expect(try harness.phase("u1") == "Failed")
+  }
+
   @Test func `the active deadline is not reset when the container or the agent restarts`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings + #""activeDeadlineSeconds":20,"#)

@@ -115,6 +115,20 @@ class Claims(lab.Case):
             released.set()
         self.assertEqual(self.output("again"), ["a", "opened"])
 
+    def test_a_finished_pod_keeps_its_phase_and_its_claim_until_the_claim_is_unprepared(self):
+        released = threading.Event()
+        self.addCleanup(setattr, self.driver, "hook", lambda method: None)
+        self.driver.hook = lambda method: method == "NodeUnprepareResources" and released.wait()
+        try:
+            self.create(lab.pod("job", "true", restartPolicy="Never", resourceClaims=[{"name": "card", "resourceClaimTemplateName": "any"}]))
+            status = self.wait("job", lambda found: "terminated" in lab.status(found).get("state", {}))["status"]
+            self.assertEqual(status["phase"], "Running")
+            claim = self.cluster.call("GET", f"{self.claims}/{status['resourceClaimStatuses'][0]['resourceClaimName']}")
+            self.assertIn("allocation", claim["status"])
+        finally:
+            released.set()
+        self.wait("job", lab.phase("Succeeded"))
+
     def test_the_status_of_a_pod_is_not_written_before_its_claim_is_generated(self):
         created = self.create(pod("optional", resourceClaimTemplateName="missing"))
         # The scheduler has seen that pod when it reports a later one.

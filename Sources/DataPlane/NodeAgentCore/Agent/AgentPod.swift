@@ -463,6 +463,11 @@ struct AgentPod: Sendable {
     // Until it is removed, a pod whose key was deleted is reported as terminating.
     if case .remove = intent, let pod { input.intent = .stop(pod) }
     var status = PodStatus(input, backoff: backoff)
+    // The control plane deallocates the claims of a pod in a terminal phase, so they must be
+    // unprepared first.
+    if !prerequisites.host.isEmpty, pod?.ociConfiguration?.hasResourceClaims == true {
+      status.deferTerminalPhase()
+    }
     if let desiredState, status.startTime != nil || desiredState.sandbox != nil, !host.isEmpty {
       status.addresses = PodAddresses(host: host, assigned: desiredState.addresses).pod
     }

@@ -67,7 +67,7 @@ final class OCIPodConfiguration: Sendable {
   /// Whether a driver or an NFS server has to release something when the pod ends.
   var dependsOnDrivers: Bool { !volumes.externalMounts.isEmpty || hasResourceClaims }
 
-  private var hasResourceClaims: Bool { !pod.spec.resourceClaims.isEmpty }
+  var hasResourceClaims: Bool { !pod.spec.resourceClaims.isEmpty }
 
   func needsDevices(_ template: ContainerTemplate) -> Bool {
     !template.deviceCounts.isEmpty || hasResourceClaims

@@ -74,6 +74,13 @@ public struct PodStatus: Equatable, Sendable {
     }
   }
 
+  /// Replaces a terminal phase with the one that preceded it.
+  mutating func deferTerminalPhase() {
+    guard phase == .succeeded || phase == .failed else { return }
+    let hasRun = containers.contains { if case .terminated = $0.state { true } else { false } }
+    phase = hasRun ? .running : .pending
+  }
+
   /// Computes the status from the desired and observed state. All times come from the observed
   /// state, so the same input always produces the same status.
   public init(_ input: PodPlanner.PlanInput, backoff: RestartBackoff) {
