@@ -89,6 +89,20 @@ import Testing
     var solver = record(revision: 3, path: "/.well-known/acme-challenge/token")
     let all = ["0.0.0.0/0", "::/0"].compactMap { IPRange($0) }
     solver.policy.filters = [.restrictClients(all, areAllowed: true)]
+    solver.routes[0].targets = [.init(nil)]
     #expect(file("passthrough.map", of: merge(["shop.solver": solver]).table) != nil)
+  }
+
+  @Test func `is not prevented by a newer rule that protects only another namespace`() {
+    let own = IngressRoute.Backend(service: ServiceName(namespace: "team", name: "web"), port: "")
+    var others = Array(repeating: record(revision: 3, path: "/admin"), count: 4)
+    others[0].routes[0].targets = [.init(nil)]
+    others[1].routes[0].targets = [.init(own)]
+    others[1].policy.filters = [office]
+    others[2].policy.filters = [office]
+    others[3].routes[0].targets = [.init(own)]
+    others[3].policy.hostFilters = [office]
+    let results = others.map { file("passthrough.map", of: merge(["team.other": $0]).table) != nil }
+    #expect(results == [true, true, false, false])
   }
 }

@@ -8,7 +8,7 @@ extension NginxAnnotations {
   /// Returns why an Ingress with the annotation cannot be served. All filters must have been read.
   func passthroughError(in spec: NetworkingV1.IngressSpec) -> String? {
     let key = AnnotationReader.prefix + "ssl-passthrough"
-    if policy.hasRestrictingFilter {
+    if (policy.hostFilters + policy.filters).contains(where: \.restrictsAccess) {
       return "\(key) would bypass the authentication, source ranges, rate limits or snippets of "
         + "the Ingress or its class, so remove either"
     }

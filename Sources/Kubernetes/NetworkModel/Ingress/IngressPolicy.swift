@@ -77,9 +77,6 @@ public struct IngressPolicy: Hashable, Sendable {
   /// The filters that make older nodes fail all requests, because they do not have them.
   private static let version2Filter = RouteFilter("version_2", true)
   private static let passthroughFilter = RouteFilter("passthrough", true)
-  /// The source ranges that cert-manager sets on the Ingresses for its ACME challenges.
-  private static let allClientsFilter = RouteFilter.restrictClients(
-    ["0.0.0.0/0", "::/0"].compactMap { IPRange($0) }, areAllowed: true)
 
   public init() {}
 
@@ -102,11 +99,6 @@ public struct IngressPolicy: Hashable, Sendable {
   }
 
   public var restrictsAccess: Bool { filters.contains(where: \.restrictsAccess) }
-
-  /// Whether any filter, including those for whole hosts, can keep a request from the backend.
-  public var hasRestrictingFilter: Bool {
-    (hostFilters + filters).contains { $0.restrictsAccess && $0 != Self.allClientsFilter }
-  }
 
   init(_ json: JSONValue) {
     filters = json.arrayMember("filters").map(RouteFilter.init)
