@@ -101,25 +101,49 @@ import Testing
 
   /// The expected results are from the CORS parser of ingress-nginx.
   @Test(arguments: [
-    ("$http_origin", "*"), ("https://a.test/", "*"), ("https://a.test\n", "*"), ("*", "*"),
-    ("https://a.test, *", "*"), ("HTTPS://a.test", "*"), ("https://a.test:*", "*"), ("a.test", ""),
+    ("$http_origin", "*"), ("*", "*"), ("https://a.test, *", "*"), ("a.test", ""),
     ("Https://a.test", ""), ("https://a.test https://b.test", ""), ("https://a.*.test", ""),
     ("a.test, null, app://*.B.test:81,", "null app://*.b.test:81"),
   ])
   func `CORS allows the same origins as in ingress-nginx`(value: String, expected: String) {
     let annotations = ["enable-cors": "true", "cors-allow-origin": value]
-    let translation = translate(annotations)
-    let filter = translation.record.policy.filters.first { $0.name == "cors" }
-    let origins = expected.split(byte: " ").map { JSONValue.string(String($0)) }
-    #expect(filter?.json[1]?["origins"] == .array(origins))
-    #expect(translation.nginx.errors.isEmpty == (value == "*"))
+    #expect(allowedOrigins(annotations) == expected)
+    #expect(translate(annotations).nginx.corsWarnings.isEmpty == value.hasSuffix(bytes: "*"))
     #expect(NginxDifferences.clauses(for: ingress(annotations), in: ClusterView()) == [])
+  }
+
+  @Test(arguments: [
+    ("https://a.test/", ""), ("https://a.test/app", ""), ("https://$host", ""),
+    ("https://a.test:*", ""), ("https://a.test\n", "https://a.test"),
+    ("$http_origin, https://a.test", "https://a.test"),
+  ])
+  func `an invalid CORS origin does not allow all origins`(value: String, expected: String) {
+    let annotations = ["enable-cors": "true", "cors-allow-origin": value]
+    #expect(allowedOrigins(annotations) == expected)
+    let clauses = NginxDifferences.clauses(for: ingress(annotations), in: ClusterView())
+    for messages in [clauses, translate(annotations).problems.map(\.message)] {
+      #expect(messages.count { $0.contains(bytes: "allow all origins") } == 1)
+    }
+  }
+
+  @Test(arguments: ["no", "off", "false\n"])
+  func `an invalid way to refuse CORS credentials does not allow them`(value: String) {
+    let results = [value, "false"].map {
+      translate(["enable-cors": "true", "cors-allow-credentials": $0])
+    }
+    #expect(results[0].record.policy.filters == results[1].record.policy.filters)
+    #expect(results[0].nginx.corsWarnings.count == 1)
+  }
+
+  private func allowedOrigins(_ annotations: [String: String]) -> String? {
+    let filter = translate(annotations).record.policy.filters.first { $0.name == "cors" }
+    return filter?.json[1]?["origins"]?.array?.compactMap(\.string).joined(separator: " ")
   }
 
   @Test(arguments: [
     ("enable-cors", "on", "false"), ("enable-cors", "1", "true"), ("cors-allow-headers", "*", ""),
     ("cors-allow-methods", "GET , PUT", ""), ("cors-expose-headers", "A\n", ""),
-    ("cors-allow-credentials", "no", "true"), ("cors-max-age", "1h", "1728000"),
+    ("cors-allow-credentials", "yes", "true"), ("cors-max-age", "1h", "1728000"),
   ])
   func `a CORS value means the same as in ingress-nginx`(name: String, value: String, same: String)
   {

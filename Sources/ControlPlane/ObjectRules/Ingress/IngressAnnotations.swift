@@ -173,7 +173,7 @@ public struct IngressAnnotations {
     else { return nil }
     let annotations = Self(of: ingress, settings: NginxClassSettings(of: ingressClass))
     return annotations.rejectionReason.map { "this Ingress is not served: \($0)" }
-      ?? annotations.unrestrictedWarning
+      ?? annotations.unrestrictedWarning ?? annotations.nginx.corsWarnings.first
       ?? annotations.nginx.errors.first.map { "\($0); the annotation is ignored" }
   }
 }

@@ -56,6 +56,7 @@ extension NginxAnnotations {
   // MARK: - The syntax of ingress-nginx
 
   /// Reads the settings as ingress-nginx does, which replaces each invalid one with its default.
+  /// Invalid origins and credentials are the exception, because their defaults allow the most.
   private mutating func readNginxCORS() -> CORSSettings? {
     guard readUntrimmed("enable-cors", "true or false", NginxValidation.bool) == true else {
       return nil
@@ -72,8 +73,7 @@ extension NginxAnnotations {
       },
       headers: readNames("cors-allow-headers") { NginxValidation.consists($0, of: "-_, ") },
       exposedHeaders: readNames("cors-expose-headers") { Self.isList($0, punctuation: "-_*") },
-      allowsCredentials: readUntrimmed(
-        "cors-allow-credentials", "true or false", NginxValidation.bool),
+      allowsCredentials: readNginxCredentials(),
       maxAge: readUntrimmed("cors-max-age", "a number") { Int64($0) })
   }
 
@@ -85,31 +85,55 @@ extension NginxAnnotations {
     return reader.readValue(name, expected) { _ in parse(text) }
   }
 
-  /// Returns nil if every origin is allowed. An item without a scheme is only skipped.
+  private mutating func readUntrimmed(_ name: String) -> String? {
+    readUntrimmed(name, "text") { $0 }
+  }
+
+  /// Returns nil if the annotation is absent.
+  private mutating func readNginxCredentials() -> Bool? {
+    let name = "cors-allow-credentials"
+    guard let text = readUntrimmed(name) else { return nil }
+    if let value = NginxValidation.bool(text) { return value }
+    if ["true", "on", "yes"].contains(text.trimmed.lowercased()) { return true }
+    let warning =
+      "\(AnnotationReader.prefix)\(name) is not true or false, so credentials are not allowed; "
+      + "ingress-nginx would allow them"
+    corsWarnings.append(warning)
+    corsDifferences.append(warning)
+    return false
+  }
+
+  /// Returns nil if every origin is allowed. Invalid items are skipped.
   private mutating func readNginxOrigins() -> [String]? {
-    let expected =
-      "* or one line of \(Self.expectedOrigins) (any other value allows every origin)"
-    let text: String? = readUntrimmed("cors-allow-origin", expected) {
-      Self.passesOriginValidation($0.replacing(bytes: " ", with: "")) ? $0 : nil
+    let key = AnnotationReader.prefix + "cors-allow-origin"
+    guard let text = readUntrimmed("cors-allow-origin") else { return nil }
+    if text.trimmed == "$http_origin" {
+      corsWarnings.append("\(key) is $http_origin, which means * and allows every origin")
+      return nil
     }
-    guard let text else { return nil }
     let items = text.split(byte: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
-    if let item = items.first(where: { !Self.isOrigin($0) }) {
-      reader.errors.append(
-        "\(AnnotationReader.prefix)cors-allow-origin has the item \(item.prefix(100)), which is "
-          + "not an origin such as https://example.com")
+    if items.contains("*") { return nil }
+    var warning = "\(key) allows only its items that are \(Self.expectedOrigins)"
+    if let index = items.firstIndex(where: { !Self.isOrigin($0) }) {
+      warning += ", and item \(index + 1) is not"
+    }
+    if !Self.passesOriginValidation(text.replacing(bytes: " ", with: "")) {
+      warning += "; ingress-nginx would reject the value and allow all origins"
+      corsWarnings.append(warning)
+      corsDifferences.append(warning)
+    } else if !items.allSatisfy(Self.isOrigin) {
+      corsWarnings.append(warning)
     }
     return items.filter(Self.isOrigin).map { $0.lowercased() }
   }
 
-  /// Returns whether a text is `*`, or has only schemes, wildcards, names, ports and commas.
+  /// Returns whether a text has only schemes, wildcards, names, ports and commas.
   private static func passesOriginValidation(_ text: String) -> Bool {
     let bytes = Array(text.utf8)
     func isSchemeEnd(_ index: Int) -> Bool {
       index > 0 && (0x61...0x7A).contains(bytes[index - 1])
         && bytes[index...].starts(with: "://".utf8)
     }
-    guard text != "*" else { return true }
     return NginxValidation.consists(text, of: "-.,*:/")
       && bytes.indices.allSatisfy { index in
         let next = index + 1 < bytes.count ? bytes[index + 1] : 0
@@ -125,7 +149,7 @@ extension NginxAnnotations {
   private static func isOrigin(_ text: String) -> Bool {
     guard let (scheme, rest) = text.split(atFirst: ":"),
       let authority = String(rest).removingPrefix("//")
-    else { return text == "*" || text == "null" }
+    else { return text == "null" }
     let address = authority.removingPrefix("*.") ?? authority
     let (host, port) = address.split(atFirst: ":") ?? (address[...], "0")
     return !scheme.isEmpty && scheme.utf8.allSatisfy { (0x61...0x7A).contains($0) }

@@ -9,7 +9,7 @@ extension NginxAnnotations {
     guard policy.nginx != nil else { return [] }
     let paths = spec.rules.flatMap { $0.http?.paths ?? [] }.map(\.path)
     return accessDifferences(paths: paths) + forwardingDifferences(paths: paths)
-      + hostDifferences(in: spec) + failureDifferences
+      + hostDifferences(in: spec) + failureDifferences + corsDifferences
   }
 
   /// The errors in the values that ingress-nginx may treat differently.

@@ -36,6 +36,10 @@ public struct NginxAnnotations {
   public internal(set) var missingConfigMap: ObjectKey?
   /// The ways in which retries and custom errors differ from those of ingress-nginx.
   var failureDifferences: [String] = []
+  /// The effects of invalid CORS values that still apply in part.
+  public internal(set) var corsWarnings: [String] = []
+  /// The `corsWarnings` about values with which ingress-nginx would allow more.
+  var corsDifferences: [String] = []
   /// The errors in security settings. An Ingress that has any is not served.
   private(set) var securityErrors: [String] = []
   /// The keys of the restrictions that have no effect because they are empty.

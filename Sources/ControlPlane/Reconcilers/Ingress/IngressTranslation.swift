@@ -302,7 +302,7 @@ struct IngressTranslation {
       addProblem(
         .ignoredAnnotation, "these annotations have no effect: \(formatList(annotations.ignored))")
     }
-    for error in nginx.errors { addProblem(.ignoredAnnotation, error) }
+    for error in nginx.errors + nginx.corsWarnings { addProblem(.ignoredAnnotation, error) }
     if !nginx.ignoredDirectives.isEmpty {
       let names = formatList(nginx.ignoredDirectives)
       addProblem(.ignoredAnnotation, "these directives of the snippets have no effect: \(names)")

@@ -175,14 +175,16 @@ class NginxClass(AnnotationCase):
                          ["a", "GET,PUT", None])
         self.assertNotIn("x-forwarded-prefix", self.request("shop.test").seen)
 
-    def test_invalid_cors_origins_are_read_as_in_ingress_nginx(self):
+    def test_invalid_cors_origins_are_skipped(self):
         self.annotated("any", rule("any", "a"), enable_cors="true", cors_allow_origin="$http_origin")
         self.annotated("some", rule("some", "a"), enable_cors="true", cors_allow_origin="a.test, https://b.test")
-        self.annotated("none", rule("none", "a"), enable_cors="true", cors_allow_origin="a.test")
-        requests = ("any", "https://a.test"), ("some", "https://a.test"), ("some", "https://b.test"), ("none", "a.test")
+        self.annotated("none", rule("none", "a"), enable_cors="true", cors_allow_origin="https://a.test/app")
+        requests = ("any", "https://a.test"), ("some", "https://a.test"), ("some", "https://b.test"), ("none", "https://a.test")
         self.assertEqual([self.headers(["Access-Control-Allow-Origin"], host, headers={"Origin": origin})[1] for host, origin in requests],
                          ["*", None, "https://b.test", None])
         self.await_event("any", "allows every origin")
+        self.await_event("none", "allow all origins")
+        self.assertIn("allow all origins", self.why("none"))
 
     def test_requests_are_retried_as_in_nginx(self):
         self.service("failing", self.enterContext(web.server("failing", OUTSIDE, OUTSIDE.address, Failing)))
