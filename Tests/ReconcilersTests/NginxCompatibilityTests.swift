@@ -80,6 +80,13 @@ import Testing
     ("proxy-next-upstream-tries", "0", "at most 10 times"),
     ("proxy-send-timeout", "600", "one timeout"), ("rewrite-target", "$1", "a slash is added"),
     ("configuration-snippet", "proxy_set_header Host $host;", "the default one for host"),
+    ("auth-response-headers", "X-A,\nX-B", "auth-response-headers is accepted"),
+    ("limit-rps", "5 ", "ignores the whole Ingress"),
+    ("default-backend", "shop/web", "ignores the whole Ingress"),
+    ("proxy-next-upstream", "error  timeout", "ignores the annotation"),
+    ("proxy-next-upstream-tries", "2\n", "ignores the annotation"),
+    ("proxy-buffer-size", "8k\n", "ignores the annotation"),
+    ("auth-tls-verify-client", "optional\n", "ignores the annotation"),
     ("load-balance", "leastconn", "ignores the whole Ingress"),
     ("client-body-buffer-size", "1MB", "ignores the whole Ingress"),
     ("custom-http-errors", "302,404", "ignores the whole Ingress"),
@@ -90,6 +97,75 @@ import Testing
     annotations[name] = value
     let clauses = NginxDifferences.clauses(for: ingress(annotations), in: ClusterView())
     #expect(clauses.count { $0.contains(bytes: expected) } == 1)
+  }
+
+  /// The expected results are from the CORS parser of ingress-nginx.
+  @Test(arguments: [
+    ("$http_origin", "*"), ("*", "*"), ("https://a.test, *", "*"), ("a.test", ""),
+    ("Https://a.test", ""), ("https://a.test https://b.test", ""), ("https://a.*.test", ""),
+    ("a.test, null, app://*.B.test:81,", "null app://*.b.test:81"),
+  ])
+  func `CORS allows the same origins as in ingress-nginx`(value: String, expected: String) {
+    let annotations = ["enable-cors": "true", "cors-allow-origin": value]
+    #expect(allowedOrigins(annotations) == expected)
+    #expect(translate(annotations).nginx.corsWarnings.isEmpty == value.hasSuffix(bytes: "*"))
+    #expect(NginxDifferences.clauses(for: ingress(annotations), in: ClusterView()) == [])
+  }
+
+  @Test(arguments: [
+    ("https://a.test/", ""), ("https://a.test/app", ""), ("https://$host", ""),
+    ("https://a.test:*", ""), ("https://a.test\n", "https://a.test"),
+    ("$http_origin, https://a.test", "https://a.test"),
+  ])
+  func `an invalid CORS origin does not allow all origins`(value: String, expected: String) {
+    let annotations = ["enable-cors": "true", "cors-allow-origin": value]
+    #expect(allowedOrigins(annotations) == expected)
+    let clauses = NginxDifferences.clauses(for: ingress(annotations), in: ClusterView())
+    for messages in [clauses, translate(annotations).problems.map(\.message)] {
+      #expect(messages.count { $0.contains(bytes: "allow all origins") } == 1)
+    }
+  }
+
+  @Test(arguments: ["no", "off", "false\n"])
+  func `an invalid way to refuse CORS credentials does not allow them`(value: String) {
+    let results = [value, "false"].map {
+      translate(["enable-cors": "true", "cors-allow-credentials": $0])
+    }
+    #expect(results[0].record.policy.filters == results[1].record.policy.filters)
+    #expect(results[0].nginx.corsWarnings.count == 1)
+  }
+
+  private func allowedOrigins(_ annotations: [String: String]) -> String? {
+    let filter = translate(annotations).record.policy.filters.first { $0.name == "cors" }
+    return filter?.json[1]?["origins"]?.array?.compactMap(\.string).joined(separator: " ")
+  }
+
+  @Test(arguments: [
+    ("enable-cors", "on", "false"), ("enable-cors", "1", "true"), ("cors-allow-headers", "*", ""),
+    ("cors-allow-methods", "GET , PUT", ""), ("cors-expose-headers", "A\n", ""),
+    ("cors-allow-credentials", "yes", "true"), ("cors-max-age", "1h", "1728000"),
+  ])
+  func `a CORS value means the same as in ingress-nginx`(name: String, value: String, same: String)
+  {
+    let filters = [value, same].map {
+      translate(["enable-cors": "true"].merging([name: $0]) { $1 }).record.policy.filters
+    }
+    #expect(filters[0] == filters[1])
+  }
+
+  @Test(arguments: [("force-ssl-redirect", "true", "yes"), ("proxy-read-timeout", "600", "1h")])
+  func `an invalid value gets that of the class`(name: String, inherited: String, own: String) {
+    let annotations = JSONObject(distinct: [
+      .init(name: NginxClassSettings.annotation, value: .string(NginxClassSettings.value)),
+      .init(name: AnnotationReader.prefix + name, value: .string(inherited)),
+    ])
+    let json: JSONValue = ["metadata": ["name": "nginx", "annotations": .object(annotations)]]
+    let ingressClass = StoredObject(
+      key: .object(ObjectKey(IngressClasses.kind, name: "nginx")),
+      json: json.object ?? JSONObject(), createRevision: 1, modRevision: 1)
+    let translation = IngressTranslation(
+      ingress([name: own]), settings: NginxClassSettings(of: ingressClass), in: ClusterView())
+    #expect(translation.record.policy.filters == translate([name: inherited]).record.policy.filters)
   }
 
   @Test(arguments: ["true", "false", ""])

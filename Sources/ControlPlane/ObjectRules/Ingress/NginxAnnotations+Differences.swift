@@ -9,7 +9,13 @@ extension NginxAnnotations {
     guard policy.nginx != nil else { return [] }
     let paths = spec.rules.flatMap { $0.http?.paths ?? [] }.map(\.path)
     return accessDifferences(paths: paths) + forwardingDifferences(paths: paths)
-      + hostDifferences(in: spec) + failureDifferences
+      + hostDifferences(in: spec) + failureDifferences + corsDifferences
+  }
+
+  /// The errors in the values that ingress-nginx may treat differently.
+  public var differingErrors: [String] {
+    let same = ["cors-", "enable-cors "].map { AnnotationReader.prefix + $0 }
+    return errors.filter { policy.nginx == nil || !same.contains(where: $0.hasPrefix(bytes:)) }
   }
 
   private func has(_ name: String) -> Bool { reader[name]?.isEmpty == false }

@@ -36,6 +36,10 @@ public struct NginxAnnotations {
   public internal(set) var missingConfigMap: ObjectKey?
   /// The ways in which retries and custom errors differ from those of ingress-nginx.
   var failureDifferences: [String] = []
+  /// The effects of invalid CORS values that still apply in part.
+  public internal(set) var corsWarnings: [String] = []
+  /// The `corsWarnings` about values with which ingress-nginx would allow more.
+  var corsDifferences: [String] = []
   /// The errors in security settings. An Ingress that has any is not served.
   private(set) var securityErrors: [String] = []
   /// The keys of the restrictions that have no effect because they are empty.
@@ -69,6 +73,7 @@ public struct NginxAnnotations {
   init(of ingress: JSONObject, settings: NginxClassSettings, configMaps: ConfigMapLookup) {
     let (meta, spec) = (ObjectMeta(of: ingress), NetworkingV1.Ingress(ingress).spec)
     reader = AnnotationReader(annotations: settings.completing(meta.annotations))
+    reader.inherited = settings.inherited
     namespace = meta.namespace
     hasFixedHosts =
       !spec.rules.isEmpty && !spec.rules.map(\.host).contains(where: HostPatternSet.isPattern)
@@ -82,6 +87,7 @@ public struct NginxAnnotations {
     let certificate = readClientCertificate()
     readBackendTLS()
     readCanary()
+    policy.usesPassthrough = reader.readBool("ssl-passthrough") == true
     securityErrors = exchange(&reader.errors, with: settings.errors)
     let customHeaders = readCustomHeaders(configMaps)
     rewriteTarget = reader.readURLTemplate("rewrite-target")
@@ -95,8 +101,12 @@ public struct NginxAnnotations {
     replacedHeaders = Set(snippets.all.flatMap(\.replacedHeaders)).sorted()
     policy.headerBytes = max(policy.headerBytes, snippets.all.map(\.headerBytes).max() ?? 0)
     if snippets.server.keepsUnderscores { policy.nginx?.keepsUnderscores = true }
+    if policy.usesPassthrough, let error = passthroughError(in: spec) {
+      securityErrors.append(error)
+    }
     policy.requiresVersion2 =
-      policy.nginx != nil || policy.filters.contains(where: \.requiresVersion2)
+      policy.nginx != nil || policy.usesPassthrough
+      || policy.filters.contains(where: \.requiresVersion2)
   }
 
   /// Reads the remaining filters, and puts all into the order in which they run.

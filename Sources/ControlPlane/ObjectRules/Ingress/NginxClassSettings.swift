@@ -7,7 +7,7 @@ public struct NginxClassSettings {
   /// Nil if the class has Keelson's own defaults.
   public private(set) var defaults: IngressPolicy.NginxDefaults?
   /// The annotations that apply to an Ingress that does not have them.
-  private var inherited: [String: String] = [:]
+  private(set) var inherited: [String: String] = [:]
   /// The class's other ingress-nginx annotations, which have no effect.
   private(set) var unsupported: [String: String] = [:]
   /// The errors in the settings for HSTS and underscores, which then keep their defaults.
@@ -43,6 +43,7 @@ public struct NginxClassSettings {
     let preload = reader.readBool("hsts-preload") == true ? "; preload" : ""
     if reader.readBool("hsts") != false { defaults.hsts = "max-age=\(age)\(subdomains)\(preload)" }
     defaults.keepsUnderscores = reader.readBool("enable-underscores-in-headers") == true
+    defaults.bodyBytes = reader["proxy-body-size"].flatMap(NginxUnits.bytes) ?? defaults.bodyBytes
     (self.defaults, errors) = (defaults, reader.errors.map { "the IngressClass's " + $0 })
     for (key, text) in annotations where !reader.handled.contains(key) {
       guard let name = key.removingPrefix(AnnotationReader.prefix) else { continue }

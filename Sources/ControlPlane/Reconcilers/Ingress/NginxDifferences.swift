@@ -7,7 +7,7 @@ import Objects
 import ReconcilerKit
 
 /// Describes how Keelson serves an Ingress differently from ingress-nginx with its default
-/// configuration and with snippets allowed, for `keelson plan` and `keelson why`.
+/// configuration and with snippets and passthrough allowed, for `keelson plan` and `keelson why`.
 ///
 /// A missing Service or Secret is no difference, so exported Ingresses can be checked alone.
 enum NginxDifferences {
@@ -70,7 +70,8 @@ enum NginxDifferences {
     -> [String]
   {
     let nginx = translation.nginx
-    var clauses = translation.annotations.unsupported + nginx.errors.map { "\($0), and is ignored" }
+    var clauses =
+      translation.annotations.unsupported + nginx.differingErrors.map { "\($0), and is ignored" }
     if !nginx.ignoredDirectives.isEmpty {
       clauses.append("these directives have no effect: \(formatList(nginx.ignoredDirectives))")
     }

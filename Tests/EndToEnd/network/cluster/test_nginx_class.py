@@ -16,9 +16,17 @@ class Login(web.Echo):
     """Responds with the status in the cookie, and keeps the headers of the last request."""
 
     def do_GET(self):
-        Login.received = {name.lower(): value for name, value in self.headers.items()}
+        Login.received = {name.lower(): self.headers.get_all(name) for name in self.headers}
         self.wfile.write(f"HTTP/1.1 {self.headers['Cookie'] or 401} X\r\nContent-Length: 0\r\n"
                          "WWW-Authenticate: Bearer\r\nSet-Cookie: s=1\r\n\r\n".encode())
+
+
+class TwoCookies(web.Echo):
+    """Allows every request, and keeps the headers of the last one."""
+
+    def do_GET(self):
+        TwoCookies.received = self.headers
+        self.wfile.write(b"HTTP/1.1 200 X\r\nContent-Length: 0\r\nSet-Cookie: a=1\r\nSet-Cookie: b=2\r\n\r\n")
 
 
 class Failing(web.Echo):
@@ -80,6 +88,15 @@ class NginxClass(AnnotationCase):
                          [(302, "https://new.test/k?a"), (308, "https://mutual.test")])
         self.assertEqual(self.request("old.test", method="POST", headers={"Content-Length": str(2**20 + 1)}).result, 413)
 
+    def test_a_request_that_matches_no_rule_has_the_body_limit_of_the_class(self):
+        self.kubectl("annotate", "ingressclass/nginx", NGINX + "proxy-body-size=1k")
+        self.addCleanup(self.kubectl, "annotate", "ingressclass/nginx", NGINX + "proxy-body-size-")
+        self.annotated("any", rule("", "a", "/a"), waits=False, proxy_body_size="8m")
+        self.await_answer("a", "other.test", path="/a")
+        self.await_reload()
+        self.assertEqual([self.request("other.test", method="POST", headers={"Content-Length": size}).result for size in ("1024", "1025")],
+                         [404, 413])
+
     def test_only_locations_send_hsts(self):
         self.ingress("any", rule("", "a", "/a"), waits=False)
         self.annotated("shop", rule("shop.test", "a"), app_root="/app", server_snippet="location ~ /purge(/.*) { proxy_cache_purge a $1; }")
@@ -103,9 +120,21 @@ class NginxClass(AnnotationCase):
                          {"x-request-id", "x-original-url", "x-original-method", "x-sent-from", "x-real-ip", "x-forwarded-for",
                           "x-auth-request-redirect"})
         self.assertEqual(self.headers(names, "always", "/b"), [401, "s=1", "Bearer", None])
-        self.assertEqual([Login.received[name] for name in ("host", "x-original-uri", "x-scheme")], [OUTSIDE.address, "/b", "http"])
+        self.assertEqual([Login.received[name] for name in ("host", "x-original-uri", "x-scheme")], [[OUTSIDE.address], ["/b"], ["http"]])
         self.assertNotIn("keelson-subrequest", Login.received)
         self.assertIn("a client's own X-Forwarded-*", self.why("page"))
+
+    def test_authentication_repeats_and_joins_headers_as_nginx_does(self):
+        url = f"http://{OUTSIDE.address}:{self.enterContext(web.server('login', OUTSIDE, OUTSIDE.address, TwoCookies))}/"
+        self.annotated("shop", rule("shop.test", "a"), auth_url=url, auth_response_headers="Set-Cookie", auth_snippet="""
+            proxy_set_header X-Original-URL $request_uri; proxy_set_header X-Real-IP 192.0.2.1;
+            proxy_set_header X-Forwarded-Host $host; proxy_set_header X-Team "";""")
+        names = "X-Original-URL", "X-Real-IP", "X-Forwarded-Host", "X-Team", "X-Forwarded-User", "X-Original-Host"
+        response = self.request("shop.test", "/a", headers=dict.fromkeys(names, "client"))
+        self.assertEqual([TwoCookies.received.get_all(name) for name in names],
+                         [["http://shop.test/a", "/a"], [self.nodes["n1"].address, "192.0.2.1"], ["shop.test"], None, None, None])
+        # Since nginx 1.23, $upstream_http_set_cookie has all values. Earlier versions use the first.
+        self.assertEqual([response.answer.headers.get_all("Set-Cookie"), response.seen["set-cookie"]], [["a=1, b=2"], "a=1, b=2"])
 
     def test_an_auth_url_that_leads_to_its_own_ingress_ends(self):
         self.annotated("circle", rule("", "a"), auth_url=f"http://{self.edge.address}/",
@@ -145,6 +174,17 @@ class NginxClass(AnnotationCase):
         self.assertEqual(self.headers(["Access-Control-Allow-Methods", "Vary"], "shop.test", headers={"Origin": "https://a.test"}),
                          ["a", "GET,PUT", None])
         self.assertNotIn("x-forwarded-prefix", self.request("shop.test").seen)
+
+    def test_invalid_cors_origins_are_skipped(self):
+        self.annotated("any", rule("any", "a"), enable_cors="true", cors_allow_origin="$http_origin")
+        self.annotated("some", rule("some", "a"), enable_cors="true", cors_allow_origin="a.test, https://b.test")
+        self.annotated("none", rule("none", "a"), enable_cors="true", cors_allow_origin="https://a.test/app")
+        requests = ("any", "https://a.test"), ("some", "https://a.test"), ("some", "https://b.test"), ("none", "https://a.test")
+        self.assertEqual([self.headers(["Access-Control-Allow-Origin"], host, headers={"Origin": origin})[1] for host, origin in requests],
+                         ["*", None, "https://b.test", None])
+        self.await_event("any", "allows every origin")
+        self.await_event("none", "allow all origins")
+        self.assertIn("allow all origins", self.why("none"))
 
     def test_requests_are_retried_as_in_nginx(self):
         self.service("failing", self.enterContext(web.server("failing", OUTSIDE, OUTSIDE.address, Failing)))
