@@ -326,6 +326,10 @@ public struct HAProxyFiles {
       \(binds(port: table.ports.https, options: "tcp-ut 1h").joined(separator: "\n  "))
       \(Self.proxyProtocol)
       tcp-request inspect-delay 30s
+      # An endpoint may lead back to this port. The ClientHello then has a known random value.
+      stick-table type binary len 32 size 100000 expire 1s store conn_cur
+      tcp-request content track-sc0 req.payload(11,32) if { req.ssl_sni,lower,map_str(passthrough.map) -m found }
+      tcp-request content reject if { sc0_conn_cur gt 1 }
       tcp-request content accept if { req.ssl_sni -m found }
       use_backend %[req.ssl_sni,lower,map_str(passthrough.map)]
       default_backend termination

@@ -1,6 +1,8 @@
 """The annotation ssl-passthrough. The expected results are from the source of ingress-nginx."""
 
 import json
+import os
+import re
 import socket
 import ssl
 
@@ -152,6 +154,20 @@ class Passthrough(AnnotationCase):
         self.assertEqual([self.result("shop.test", "/cart"), self.result("shop.test"), self.result("reserved.test"), self.result("free.test")],
                          [("a", False), (503, False), (404, False), ("tls", True)])
         self.cluster.call("DELETE", path + "/other")
+
+    def connection_count(self):
+        with socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(f"/run/keelson-ingress-{os.stat(self.edge.path).st_ino}/admin.sock")
+            admin.sendall(b"show info\n")
+            with admin.makefile() as response:
+                return int(re.search(r"CumConns: (\d+)", response.read())[1])
+
+    def test_an_endpoint_on_the_https_port_of_the_node_causes_no_loop(self):
+        self.service("node", 443, self.edge.address)
+        self.annotated("pass", rule("pass.test", "node"), ssl_passthrough="true")
+        before = self.connection_count()
+        self.assertIn(self.ask("pass.test", tls=True), (ssl.SSLEOFError, ConnectionResetError))
+        self.assertLess(self.connection_count() - before, 100)
 
     def test_an_external_host_is_refused(self):
         self.create({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "external"},
