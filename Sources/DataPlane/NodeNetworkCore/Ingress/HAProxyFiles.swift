@@ -149,6 +149,7 @@ public struct HAProxyFiles {
     }
     lines += [
       "bind unix@\(Self.jail)/relay.sock name relay user haproxy mode 600", Self.proxyProtocol,
+      "tcp-request session set-var(sess.is_local) src_is_local",
     ]
     return (lines + Self.logging + [table.logsAccess ? Self.accessLog : "log-format -"])
       .joined(separator: "\n  ")
@@ -344,6 +345,9 @@ public struct HAProxyFiles {
     let defaults = """
       defaults services
       \(Self.defaults)
+        # A server may be this node itself, so that the request would return without end.
+        http-request return status 508 unless { var(txn.hops) -m int 0:2 }
+        http-request set-header Keelson-Hops %[var(txn.hops),add(sess.is_local)] if { var(sess.is_local) -m bool } || { var(txn.hops) -m int gt 0 }
         http-request set-timeout server var(txn.timeout) if { var(txn.timeout) -m found }
         http-request set-timeout tunnel var(txn.timeout) if { var(txn.timeout) -m int gt 3600000 }
       """

@@ -64,8 +64,6 @@ public struct HAProxyServerList {
   /// The rules and the server that forward requests to the host of an ExternalName Service.
   private var externalServerLines: [String] {
     [
-      // The host may be this node itself, so that the request would return without end.
-      "http-request return status 508 unless { var(txn.hops) -m int 0:2 }",
       "http-request set-header Keelson-Hops %[var(txn.hops),add(1)]",
       "http-request set-header Keelson-Subrequest true if { var(txn.is_subrequest) -m found }",
       "http-request set-var(txn.external_host) str(\(backend.externalHost))",

@@ -171,6 +171,11 @@ class Ingresses(IngressCase):
                     "x-forwarded-for": browser.sock.getsockname()[0], "x-forwarded-port": str(browser.port),
                     "x-forwarded-proto": "https" if tls else "http"})
 
+    def test_an_endpoint_on_the_http_port_of_the_node_causes_no_loop(self):
+        self.service("node", 80, self.edge.address)
+        self.ingress("loop", rule("loop.test", "node"))
+        self.await_answer(508, "loop.test")
+
     def test_certificates_are_chosen_by_name_and_follow_their_secrets(self):
         wild, precise = web.Certificate("*.tls.test"), web.Certificate("www.tls.test", "rsa:2048")
         self.secret("wild", wild.data)
