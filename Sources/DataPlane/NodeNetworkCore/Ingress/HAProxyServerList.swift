@@ -56,7 +56,7 @@ public struct HAProxyServerList {
       "http-after-response set-status 502 if { status 503 } { nbsrv gt 0 } !has_response",
     ]
     if !policy.conditions.contains(.nonIdempotent) {
-      lines.append("http-request disable-l7-retry if { method POST LOCK PATCH }")
+      lines.append("http-request disable-l7-retry if { method,upper -m str POST LOCK PATCH }")
     }
     return lines
   }

@@ -38,7 +38,7 @@ class Failing(web.Echo):
         Failing.count += 1
         self.wfile.write(f"HTTP/1.1 {self.path[1:]} X\r\nContent-Length: 0\r\nX-Backend: 1\r\n\r\n".encode())
 
-    do_PATCH = do_POST = do_PUT = do_GET
+    do_patch = do_PATCH = do_POST = do_PUT = do_GET
 
 
 class NginxClass(AnnotationCase):
@@ -198,6 +198,8 @@ class NginxClass(AnnotationCase):
             Failing.count = 0
             return self.request(host, path, method=method).result, Failing.count
         self.assertEqual([attempts("safe", method) for method in ("GET", "PUT", "POST", "PATCH")], [(503, 3)] * 2 + [(503, 1)] * 2)
+        # nginx rejects this method, and many backends read it as PATCH.
+        self.assertEqual(attempts("safe", "patch"), (503, 1))
         self.assertEqual([attempts("safe", "GET", "/500"), attempts("all", "POST")], [(500, 1), (503, 2)])
         self.assertEqual([self.ask("sticky", "/503"), self.ask("closed")], [502, 502])
 

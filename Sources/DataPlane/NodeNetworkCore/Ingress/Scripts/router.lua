@@ -191,7 +191,7 @@ local function has_tried_all_endpoints(request, status)
   local txn, retries = request.txn, request.owner.retries
   return retries and request.affinity and not request.affinity.server
     and response.is_one_of(status, retries.statuses)
-    and (retries.has_all_methods or not NON_IDEMPOTENT[request:method()])
+    and (retries.has_all_methods or not NON_IDEMPOTENT[request:method():upper()])
     and txn.c:nbsrv(txn.f:be_name()) < retries.tries
 end
 
