@@ -21,6 +21,8 @@ public struct RouteTable: Equatable, Sendable {
   private var additionalListeners: [IngressListener: [String]] = [:]
   /// The backends of the routes that have a deadline.
   private var backendsWithDeadline: Set<IngressRoute.Backend> = []
+  /// The backends of `proxy_pass`. Their locations have their own body size limits.
+  private var proxyBackends: Set<IngressRoute.Backend> = []
 
   struct PerIngressSettings: Equatable {
     let policy: IngressPolicy
@@ -77,6 +79,7 @@ public struct RouteTable: Equatable, Sendable {
     for (name, record) in ranked {
       settingsByIngress[name] = PerIngressSettings(
         policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
+      proxyBackends.formUnion(record.policy.proxyBackends.values)
       let required =
         record.policy.upstream.certificates + [record.policy.clientAuthority].compactMap(\.self)
       var found = required.flatMap { addCertificate($0, certificateStatuses[$0]) }
@@ -293,7 +296,8 @@ public struct RouteTable: Equatable, Sendable {
   public func servers(of backend: IngressRoute.Backend) -> HAProxyServerList {
     let namespace =
       backend.ownerNamespace.isEmpty ? backend.service.namespace : backend.ownerNamespace
-    let settings = settingsByIngress["\(namespace).\(backend.owner)"]?.policy.upstream ?? .init()
+    var settings = settingsByIngress["\(namespace).\(backend.owner)"]?.policy.upstream ?? .init()
+    if proxyBackends.contains(backend) { settings.limitsBody = true }
     return HAProxyServerList(
       backend: backend, settings: settings,
       authorityFile: settings.authority.flatMap { backendFiles[$0] },

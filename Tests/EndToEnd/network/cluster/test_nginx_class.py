@@ -41,6 +41,14 @@ class Failing(web.Echo):
     do_patch = do_PATCH = do_POST = do_PUT = do_GET
 
 
+class Chunks(web.Echo):
+    """Responds once it has read a complete chunked body."""
+
+    def do_POST(self):
+        if b"0\r\n" in self.rfile and self.rfile.readline():
+            self.do_GET()
+
+
 class NginxClass(AnnotationCase):
     @classmethod
     def setUpClass(cls):
@@ -224,6 +232,12 @@ class NginxClass(AnnotationCase):
         self.assertEqual([self.ask("open.test", path) for path in ("/", "/api/", "/api/far")], ["a", "b", "c"])
         # nginx would serve both.
         self.assertEqual([self.ask("open.test", "/local"), self.ask("shop.test", "/api/far")], [502, 403])
+
+    def test_a_location_with_proxy_pass_limits_a_chunked_body(self):
+        port = self.enterContext(web.server("chunks", OUTSIDE, OUTSIDE.address, Chunks))
+        self.annotated("shop", rule("shop.test", "a"),
+                       server_snippet=f"location /up {{ client_max_body_size 64k; proxy_pass http://{OUTSIDE.address}:{port}; }}")
+        self.assertEqual([self.request("shop.test", "/up", body=iter([b"x" * 1024] * count)).result for count in (64, 65)], ["chunks", 413])
 
     def test_a_host_has_its_own_default_location(self):
         self.ingress("any", rule("", "d"), waits=False)
