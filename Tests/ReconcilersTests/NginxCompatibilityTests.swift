@@ -226,6 +226,16 @@ import Testing
     #expect(IngressRecord(.object(record.json)) == record)
   }
 
+  @Test(arguments: ["http", "https"])
+  func `proxy_pass to a TLS server is refused with proxy-ssl-verify`(scheme: String) {
+    let translation = translate([
+      "server-snippet": "location /a { proxy_pass \(scheme)://b.example.com; }",
+      "backend-protocol": "HTTPS", "proxy-ssl-secret": "shop/ca", "proxy-ssl-verify": "on",
+    ])
+    let isRefused = translation.rejection?.message.contains(bytes: "for proxy_pass") == true
+    #expect(isRefused == (scheme == "https"))
+  }
+
   @Test func `the aliases above the limit are reported`() {
     let translation = translate(["server-alias": (0...256).map { "a\($0)" }.joined(separator: ",")])
     #expect(translation.record.policy.aliases.count == 256)

@@ -173,6 +173,12 @@ extension NginxAnnotations {
     serverName = reader.readText("proxy-ssl-name", "a host name", where: IngressRoute.isValidHost)
     // This annotation is accepted but has no effect, because `sendsServerName` decides.
     _ = reader.readBool("proxy-ssl-server-name")
+    // In ingress-nginx, the locations of a `server-snippet` inherit the verification.
+    if verifies, proxyTargets.values.contains(where: { $0.scheme == "https" }) {
+      reader.errors.append(
+        "Keelson cannot enforce \(AnnotationReader.prefix)proxy-ssl-verify for proxy_pass; use a "
+          + "rule with an ExternalName Service instead")
+    }
     if verifies, backendTLS == nil || ![.https, .h2].contains(backendScheme) {
       reader.errors.append(
         "\(AnnotationReader.prefix)proxy-ssl-verify requires proxy-ssl-secret, and backend-protocol HTTPS or GRPCS"
