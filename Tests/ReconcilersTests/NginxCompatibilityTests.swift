@@ -215,6 +215,7 @@ import Testing
     ("location /a { proxy_pass http://$arg_host; }", false),
     ("location /a { proxy_pass http://unix:/run/a.sock; }", false),
     ("location ~ /a { proxy_pass http://b.example.com/c; }", false),
+    ("location '/a\r\nB: c' { proxy_pass http://b.example.com/c; }", false),
     ("location /a { proxy_pass https://b.example.com; proxy_ssl_verify on; }", false),
     ("location /a { proxy_pass http://b.example.com; } proxy_set_header X-User '';", false),
   ])

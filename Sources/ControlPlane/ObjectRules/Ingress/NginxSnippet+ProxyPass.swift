@@ -11,7 +11,7 @@ extension NginxSnippet {
     let passes = block.filter { $0.name == "proxy_pass" }
     // The location would inherit the `proxy_set_header` directives of the server.
     guard passes.count == 1, passes[0].arguments.count == 1, let path = arguments.last,
-      !setsServerBackendHeaders
+      RouteFilter.isHeaderValue(path), !setsServerBackendHeaders
     else { return false }
     let text = passes[0].arguments[0]
     guard !text.contains(byte: "$"), !text.contains(bytes: "//unix:"),
