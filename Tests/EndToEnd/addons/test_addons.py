@@ -45,7 +45,9 @@ class AddOnCase(lab.Case):
         holds = {path for path in self.before if "/images/holds/" in path}
         temporary = {path for path in self.before if path.endswith(".new")}
         renamed = {path.removesuffix(".new") for path in temporary}
-        return sorted((self.traces() ^ (self.before | renamed)) - holds - temporary)
+        # The first `keelson upgrade` creates this file, which belongs to the cluster.
+        lock = {f"{self.cluster.folder}/run/replacement.lock"}
+        return sorted((self.traces() ^ (self.before | renamed)) - holds - temporary - lock)
 
     def traces(self):
         keys = self.cluster.keelson("store", "get", "/", "--prefix", "--keys-only").stdout
