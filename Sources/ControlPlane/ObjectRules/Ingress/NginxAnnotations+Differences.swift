@@ -49,8 +49,8 @@ extension NginxAnnotations {
     }
     if !proxyTargets.isEmpty {
       clauses.append(
-        "a location with proxy_pass keeps the access restrictions of the rule that matches, omits "
-          + "a client's own X-Forwarded-* headers, and does not limit chunked bodies")
+        "a location with proxy_pass keeps the access restrictions of the rule that matches, and "
+          + "omits a client's own X-Forwarded-* headers")
     }
     if reader["backend-protocol"]?.uppercased() == "AUTO_HTTP" {
       clauses.append("backend-protocol AUTO_HTTP always means HTTP")
