@@ -50,21 +50,25 @@ class StateFiles(lab.Case):
     def test_pods_restart_with_their_data_after_damage_while_the_node_is_down(self):
         cases = {f"{file}-{kind}": ([file], DAMAGE[kind]) for file in FILES for kind in DAMAGE}
         cases["all"] = ([*FILES, "lock", "sandbox/attachment", "sandbox/result"], DAMAGE["other"])
-        folders = self.start(*map(counter, cases), counter("once", restartPolicy="Never"))
+        ends = {"once": ("ContainerStatusUnknown", 137), "saved-exit": ("Error", 128 + signal.SIGTERM)}
+        folders = self.start(*map(counter, cases), *(counter(name, restartPolicy="Never") for name in ends))
         self.cluster.down()
         for name, (files, contents) in cases.items():
             for file in files:
                 (folders[name] / file).write_bytes(contents)
         node = folders["once"].parents[1]
         [catalog] = Path(self.cluster.folder).glob("**/images/catalog.json")
-        for path in folders["once"] / "record", node / "lease", node / "runtime", catalog:
+        [exit_status] = (folders["once"] / "exits").iterdir()
+        records = [folders[name] / "record" for name in ends]
+        for path in *records, exit_status, node / "lease", node / "runtime", catalog:
             path.write_bytes(b"")
         self.cluster.up()
         for name in cases:
             self.expect_starts(name, 2)
         self.assertEqual((folders["record-cut"] / "record.damaged").read_bytes(), DAMAGE["cut"])
-        once = lab.status(self.wait("once", lab.phase("Failed")))
-        self.assertEqual(once["state"]["terminated"]["reason"], "ContainerStatusUnknown")
+        for name, end in ends.items():
+            state = lab.status(self.wait(name, lab.phase("Failed")))["state"]["terminated"]
+            self.assertEqual((state["reason"], state["exitCode"]), end, name)
         self.remove(folders)
 
     @lab.slow(25)
