@@ -84,6 +84,11 @@ public struct IngressAnnotations {
       guard let (domain, name) = annotation.name.lowercased().split(atFirst: "/"),
         Self.domains.contains(where: { ".\(domain)".hasSuffix(bytes: ".\($0)") })
       else { continue }
+      // Early releases of ingress-nginx had this prefix. Some operators still write both.
+      let hasEarlyPrefix = domain == "ingress.kubernetes.io"
+      if hasEarlyPrefix, annotations?[AnnotationReader.prefix + name] == annotation.value {
+        continue
+      }
       let value = (annotation.value.string ?? "").lowercased()
       let isNginx = annotation.name.hasPrefix(bytes: AnnotationReader.prefix)
       let effect =
@@ -92,9 +97,8 @@ public struct IngressAnnotations {
       if isNginx, let effect {
         unsupported.append("\(annotation.name) has no effect: \(effect)")
       }
-      // Early releases of ingress-nginx had the prefix `ingress.kubernetes.io`.
       let mayRestrict =
-        !isForNginx || domain == "ingress.kubernetes.io"
+        !isForNginx || hasEarlyPrefix
         || isNginx && Self.nginxRestrictions.contains(where: name.hasPrefix(bytes:))
       // In ingress-nginx, `ssl-redirect` applies only to an Ingress with TLS.
       if !isForNginx, Self.httpsSettings[String(name)] == value, hasTLS || name != "ssl-redirect" {
