@@ -17,19 +17,21 @@ import Testing
 
   private func translate(
     _ annotations: [String: String] = [:], host: String = "a.test", path: String = "/",
-    service: JSONValue = ["ports": [["port": 443]]]
+    service: JSONValue = ["ports": [["port": 443]]], early: [String: String] = [:],
+    tls: JSONValue = []
   ) -> IngressTranslation {
     let all = annotations.merging(["ssl-passthrough": "true"]) { given, _ in given }
-    let members = all.sorted(by: <).map {
+    var members = all.sorted(by: <).map {
       JSONObject.Member(name: AnnotationReader.prefix + $0, value: .string($1))
     }
+    members += early.map { .init(name: "ingress.kubernetes.io/" + $0, value: .string($1)) }
     let metadata: JSONValue = [
       "name": "web", "namespace": "shop", "annotations": .object(JSONObject(distinct: members)),
     ]
     let backend: JSONValue = ["service": ["name": "web", "port": ["number": 443]]]
     let entry: JSONValue = ["path": .string(path), "pathType": "Prefix", "backend": backend]
     let rule: JSONValue = ["host": .string(host), "http": ["paths": [entry]]]
-    let ingress = object(.ingress, ["metadata": metadata, "spec": ["rules": [rule]]])
+    let ingress = object(.ingress, ["metadata": metadata, "spec": ["rules": [rule], "tls": tls]])
     let own: JSONValue = ["name": "web", "namespace": "shop"]
     let view = ClusterView([object(.service, ["metadata": own, "spec": service])])
     return IngressTranslation(ingress, settings: .standard, in: view)
@@ -41,6 +43,18 @@ import Testing
     #expect(translation.record.passthroughBackends.mapValues(\.service.name) == ["a.test": "web"])
     #expect(translation.record.routes.flatMap(\.backends).map(\.scheme) == [.https])
     #expect(translate(["ssl-passthrough": "false"]).record.passthroughBackends.isEmpty)
+  }
+
+  @Test func `accepts the early prefix only beside the same current annotation`() {
+    #expect(translate(early: ["ssl-passthrough": "true"]).problems.isEmpty)
+    #expect(
+      translate(["ssl-passthrough": "false"], early: ["ssl-passthrough": "true"]).rejection != nil)
+    #expect(translate(early: ["whitelist-source-range": "192.0.2.0/24"]).rejection != nil)
+  }
+
+  @Test func `needs no Secret for its own hosts`() {
+    #expect(translate(tls: [["hosts": ["a.test"], "secretName": "absent"]]).problems.isEmpty)
+    #expect(translate(tls: [["hosts": ["b.test"], "secretName": "absent"]]).problems.count == 1)
   }
 
   @Test func `is stored with filters that older nodes do not have`() {

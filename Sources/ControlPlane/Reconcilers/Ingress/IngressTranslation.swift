@@ -22,6 +22,7 @@ struct IngressTranslation {
   private var secrets: [String: IngressSecret] = [:]
   /// The Service ports that receive the connections of `ssl-passthrough`, and thus expect TLS.
   private var passthroughPorts: [String: Set<IntOrString>] = [:]
+  private var passthroughHosts: Set<String> = []
   /// A lower bound on the encoded size of `record`.
   private var bytes = 0
 
@@ -104,6 +105,7 @@ struct IngressTranslation {
 
   private mutating func addRoutes(of spec: NetworkingV1.IngressSpec, hosts: [String]) {
     if nginx.policy.usesPassthrough {
+      passthroughHosts = Set(hosts)
       for service in NginxAnnotations.rootBackends(in: spec).values.compactMap(\.service) {
         passthroughPorts[service.name, default: []].insert(Self.port(of: service))
       }
@@ -285,7 +287,10 @@ struct IngressTranslation {
       guard let certificate = try secrets[name]?.certificate(for: hosts) else { return }
       bytes += certificate.chain.utf8.count + (certificate.key?.utf8.count ?? 0)
       record.certificates.append(certificate)
-    } catch { problems.append(error) }
+    } catch {
+      // With passthrough, the backend presents its own certificate.
+      if hosts.isEmpty || !passthroughHosts.isSuperset(of: hosts) { problems.append(error) }
+    }
   }
 
   private mutating func applyAnnotations() {
