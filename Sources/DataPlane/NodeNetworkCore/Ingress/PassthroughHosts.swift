@@ -47,7 +47,7 @@ struct PassthroughHosts: Equatable {
       if let refusal {
         refusedHosts[name, default: []].insert(host)
         let message =
-          "ssl-passthrough is refused, and the rules for \(host) return 503, because \(refusal)"
+          "ssl-passthrough is refused, and the rules for \(host) are not served, because \(refusal)"
         faults[name, default: []].append(IngressProblem(.conflict, message))
         continue
       }
