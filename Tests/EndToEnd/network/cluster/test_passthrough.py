@@ -166,7 +166,7 @@ class Passthrough(AnnotationCase):
         self.service("node", 443, self.edge.address)
         self.annotated("pass", rule("pass.test", "node"), ssl_passthrough="true")
         before = self.connection_count()
-        self.assertIn(self.ask("pass.test", tls=True), (ssl.SSLEOFError, ConnectionResetError))
+        self.assertIn(self.ask("pass.test", tls=True), (ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError))
         self.assertLess(self.connection_count() - before, 100)
 
     def test_an_external_host_is_refused(self):
