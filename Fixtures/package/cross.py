@@ -81,5 +81,6 @@ def swift_flags(directory: Path) -> list[str]:
     destination = directory / "destination.json"
     destination.write_text(json.dumps({
         "version": 1, "sdk": str(root), "toolchain-bin-dir": str(toolchain()), "target": TRIPLE, "extra-cc-flags": [],
-        "extra-cpp-flags": [], "extra-swiftc-flags": ["-sdk", str(root), "-resource-dir", str(resources), "-use-ld=lld"]}))
+        "extra-cpp-flags": [],
+        "extra-swiftc-flags": ["-sdk", str(root), "-resource-dir", str(resources), "-use-ld=lld", "-DSWIFT_6_2_LIBRARY"]}))
     return ["--destination", str(destination), "--scratch-path", str(directory / "build")]

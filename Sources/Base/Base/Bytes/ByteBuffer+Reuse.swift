@@ -25,3 +25,23 @@ extension ByteBuffer {
     }
   }
 }
+
+#if SWIFT_6_2_LIBRARY
+  extension [UInt8] {
+    /// A replacement for the method of Swift 6.3, because the arm64 package links Debian's older
+    /// standard library. It needs one more allocation and copy.
+    @inlinable
+    mutating func append<Failure>(
+      addingCapacity countMax: Int,
+      initializingWith fill: (inout OutputSpan<UInt8>) throws(Failure) -> Void
+    ) throws(Failure) {
+      // Safety: only the bytes that `fill` has initialized are copied, before the memory is freed.
+      let memory = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: countMax)
+      defer { unsafe memory.deallocate() }
+      var span = unsafe OutputSpan(buffer: memory, initializedCount: 0)
+      try fill(&span)
+      let count = unsafe span.finalize(for: memory)
+      unsafe append(contentsOf: UnsafeMutableBufferPointer(rebasing: memory[..<count]))
+    }
+  }
+#endif
