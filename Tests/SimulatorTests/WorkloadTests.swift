@@ -32,6 +32,10 @@ import Testing
     #expect(WorkloadSimulation.run(scenario: CanaryScenario.name, seed: 3379).violations == [])
   }
 
+  @Test func `a delayed watch does not hide an existing Service from an add-on's controller`() {
+    #expect(WorkloadSimulation.run(scenario: CanaryScenario.name, seed: 272).violations == [])
+  }
+
   @Test func `a scenario reports every expectation that was not met`() {
     let report = ControlPlaneSimulation.run(seed: 1, options: .init()) { _, plan in
       (plan.faultTime, plan.convergenceTimeout) = (.seconds(1), .seconds(10))

@@ -17,8 +17,9 @@ struct CanaryScenario: WorkloadScenario {
     customGroup: "keelson.dev", plural: "rollouts", isNamespaced: true)
 
   let reconcilers: [any Reconciler] = [
-    SimulatedController(RolloutController(), name: "rollouts"), CRDReconciler(),
-    DeploymentReconciler(kinds: [.configMap]), ReplicaSetReconciler(),
+    // The controller cannot set weights on a new Service before its watch reports the Service.
+    SimulatedController(RolloutController(), name: "rollouts", initialObjects: [service]),
+    CRDReconciler(), DeploymentReconciler(kinds: [.configMap]), ReplicaSetReconciler(),
   ]
   let checkers: [any HistoryChecker] = [TrafficWeightChecker(service: service)]
   let milestones = [

@@ -15,9 +15,11 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   let electsLeader = true
   let collections: [KeyCollection]
   private let controller: Base
+  /// The objects that are created before the controller starts, so that its first lists have them.
+  private let initialObjects: [ObjectKey]
 
-  init(_ controller: Base, name: String) {
-    (self.controller, self.name) = (controller, name)
+  init(_ controller: Base, name: String, initialObjects: [ObjectKey]) {
+    (self.controller, self.name, self.initialObjects) = (controller, name, initialObjects)
     let builtIn = controller.collections.map(\.storeKind).filter { !$0.isCustom }
     collections =
       (builtIn + [.customResourceDefinition]).map(KeyCollection.objects) + [.customObjects]
@@ -31,8 +33,10 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
   {
     // A real controller starts only after it has listed all its collections.
-    for collection in controller.collections
-    where view.types.storedKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {
+    let hasKinds = controller.collections.allSatisfy {
+      view.types.storedKind(apiVersion: $0.apiVersion, name: $0.kind) != nil
+    }
+    guard hasKinds, initialObjects.allSatisfy({ view[$0] != nil }) else {
       return ReconcilePlan(requeueAfter: .milliseconds(100))
     }
     var (controller, visible) = (controller, view)
