@@ -53,7 +53,9 @@ class Monitored(machines.Case):
         of_node = ["kube-proxy", "coredns", "node-exporter"] + ["kubelet"] * 3
         wanted = sorted(of_control_host * 2 + of_node * 3 + ["keelson-status", "kube-state-metrics", "prometheus"])
         lab.until(lambda: jobs_up() == wanted, targets)
-        node.run(f"install {supplies.monitoring_tools()}/prometheus-node-exporter /usr/bin/")
+        # At full size, a machine has its own Debian root and cannot read this host's files.
+        with open(f"{supplies.monitoring_tools()}/prometheus-node-exporter", "rb") as exporter:
+            node.run("install /dev/stdin /usr/bin/prometheus-node-exporter", stdin=exporter)
 
         def nodes(expression):
             answer = json.loads(second.kubectl("get", "--raw", TARGETS.replace("targets", f"query?query={expression}")))
