@@ -240,6 +240,27 @@ import Testing
     #expect(harness.node.hasSession)
   }
 
+  /// An unconfirmed status write ends the session, so the agent then checks its lease instead of
+  /// renewing it.
+  @Test(arguments: [false, true], 1...12)
+  func `the agent uses its lease within a second after an outage of any length`(
+    writesStatus: Bool, timeouts: Int
+  ) {
+    var harness = NodeHarness(seed: UInt64(timeouts))
+    harness.start()
+    harness.advance(.seconds(1))
+    if writesStatus { harness.putPod("u1") }
+    harness.isPartitioned = true
+    for _ in 0..<timeouts {
+      harness.advance(.seconds(5))
+      harness.failPendingCalls()
+    }
+    #expect(!harness.node.hasSession)
+    harness.isPartitioned = false
+    harness.advance(.seconds(1))
+    #expect(harness.node.hasSession)
+  }
+
   @Test func `pods keep running without the store, also after an agent restart`() throws {
     var harness = NodeHarness()
     harness.start()

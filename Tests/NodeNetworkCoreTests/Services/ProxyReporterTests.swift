@@ -66,4 +66,14 @@ import Testing
     expect(write(under: 7), response: .rejected(.leaseNotFound))
     register(under: 8)
   }
+
+  @Test mutating func `a renewal is repeated within a second during an outage of any length`()
+    throws
+  {
+    now = try #require(reporter.nextDue)
+    for _ in 0..<20 {
+      expect(.leaseKeepAlive(id: 7), response: .unknown)
+      now = now + .seconds(1)
+    }
+  }
 }

@@ -120,9 +120,17 @@ extension AgentCore {
   private mutating func retrySession(
     _ message: String, _ result: StoreResult, _ context: inout StepContext
   ) {
-    let delay = session.nextRetryDelay(&random)
+    let delay = retryDelay(after: result)
     context.log(message, [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]])
     session.heartbeat = .disconnected(until: context.now + delay)
+  }
+
+  /// Returns the delay before the next session request. The store extends a lease only briefly
+  /// after an outage, so the backoff after a timeout must not use up that time.
+  private mutating func retryDelay(after result: StoreResult) -> Duration {
+    let delay = session.nextRetryDelay(&random)
+    guard case .unknown = result, session.lease != nil else { return delay }
+    return min(delay, .seconds(configuration.leaseSeconds) / 10)
   }
 
   static func failureDescription(_ result: StoreResult) -> String {
@@ -163,7 +171,7 @@ extension AgentCore {
       session.resetBackoff()
       grantLease(&context)
     case .rejected, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
-      let delay = session.nextRetryDelay(&random)
+      let delay = retryDelay(after: result)
       context.log(
         "failed to renew the node's heartbeat lease",
         [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]])
@@ -175,15 +183,18 @@ extension AgentCore {
 
   /// Handles the loss of the heartbeat key, to another agent or because its lease has expired.
   mutating func handleLostHeartbeat(_ context: inout StepContext) {
-    endSession("lost the node's heartbeat key in the store; starting a new session", &context)
+    endSession(
+      "lost the node's heartbeat key in the store; starting a new session",
+      delay: session.nextRetryDelay(&random), &context)
   }
 
-  private mutating func endSession(_ message: String, _ context: inout StepContext) {
+  private mutating func endSession(_ message: String, delay: Duration, _ context: inout StepContext)
+  {
     context.log(message)
     stopInformer(&context)
     session.writes = [:]
     reports.abandonWrites(now: context.now)
-    session.heartbeat = .disconnected(until: context.now + session.nextRetryDelay(&random))
+    session.heartbeat = .disconnected(until: context.now + delay)
   }
 
   mutating func stopInformer(_ context: inout StepContext) {
@@ -366,8 +377,8 @@ extension AgentCore {
       // the store reject it.
       reports.handleWriteFailure(write, retryAt: context.now)
       endSession(
-        "the store did not confirm a status update; starting a new session with the store", &context
-      )
+        "the store did not confirm a status update; starting a new session with the store",
+        delay: retryDelay(after: result), &context)
     case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       context.log(
         "the store rejected a status update", [["cause", Self.failureDescription(result)]])

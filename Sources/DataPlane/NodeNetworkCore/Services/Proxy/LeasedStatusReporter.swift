@@ -88,7 +88,12 @@ public struct LeasedStatusReporter<Report: LeasedStatusReport>: Sendable {
     case (_, .leaseKeepAlive), (_, .rejected(.leaseNotFound)): lease = nil
     default:
       failures += 1
-      pausedUntil = now + Backoff.ofCalls.delay(afterFailures: failures, random: &random)
+      var delay = Backoff.ofCalls.delay(afterFailures: failures, random: &random)
+      // The store extends a lease only briefly after an outage.
+      if case .unknown = response, lease != nil {
+        delay = min(delay, .seconds(Self.leaseSeconds) / 10)
+      }
+      pausedUntil = now + delay
       return
     }
     failures = 0
