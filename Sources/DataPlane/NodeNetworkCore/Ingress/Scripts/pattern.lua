@@ -84,6 +84,7 @@ function Pattern:matches(request, text)
     end
     -- haproxy reports an exceeded limit as a mismatch, so each result needs a match of its own.
     if self:run(limit, "(?!", text) then return false end
+    if not budget.charge(request, self.owner, steps) then break end
     if self:run(limit, "(?:", text) then return true end
   end
   if not self.message then budget.report(self.owner) end
