@@ -51,12 +51,13 @@ class Revocation(machines.Case):
         tls.load_cert_chain(*pair)
 
         def attempt():
-            # The node agent restarts when the list of store members changes.
-            with contextlib.suppress(ConnectionRefusedError):
-                return socket.create_connection((self.control.address, port))
+            # The node agent restarts when the list of store members changes. In TLS 1.3, a server rejects a client's
+            # certificate only after the client's handshake, so this does not hide a rejection.
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+                return tls.wrap_socket(socket.create_connection((self.control.address, port)))
             return None
 
-        connection = self.enterContext(tls.wrap_socket(lab.until(attempt, f"port {port}")))
+        connection = self.enterContext(lab.until(attempt, f"port {port}"))
         path = "/api/v1/services?watch=true" if port == 6443 else "/healthz" if port == 10250 else "/version"
         if port != 2380:
             with contextlib.suppress(OSError):
