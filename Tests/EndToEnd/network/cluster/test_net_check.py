@@ -44,20 +44,21 @@ class Faults:
         family = ["--family=IPv6"] if self.family == V6 else []
         return self.cluster.keelson("net", "check", "-n", self.namespace, *family, *words.split(), check=False)
 
-    def expect(self, words, pattern):
-        """Waits for a first line of this pattern, since nodes follow the objects after a moment."""
+    def expect(self, words, pattern, fault=contextlib.nullcontext):
+        """Waits for a first line that matches, because nodes apply changes after a delay. Each check runs inside `fault()`."""
         runs = []
 
         def matches():
-            runs.append(self.check(words))
+            with fault():
+                runs.append(self.check(words))
             return re.match(pattern, runs[-1].stdout)
 
         lab.until(matches, lambda: f"{pattern!r} of {words}, not:\n{runs[-1].stdout}{runs[-1].stderr}")
         self.assertEqual(runs[-1].returncode, 0 if pattern == "OPEN" else 1)
         return runs[-1].stdout
 
-    def ends(self, words, stage, pattern):
-        output = self.expect(words, f"ENDS at {stage}: .*{pattern}")
+    def ends(self, words, stage, pattern, fault=contextlib.nullcontext):
+        output = self.expect(words, f"ENDS at {stage}: .*{pattern}", fault)
         type(self).found += 1
         return output
 
@@ -84,7 +85,7 @@ class Faults:
         ip = f"ip -{6 if self.family == V6 else 4} route"
         with place.entered():
             route = lab.run(*ip.split(), "show", target).stdout
-        return self.broken(place, f"{ip} delete {target}", f"{ip} add {route}")
+        return self.broken(place, f"{ip} delete {target}", f"{ip} replace {route}")
 
     def firewall(self, node, hook, match):
         chain = f"type filter hook {hook} priority -250; {match} reject with tcp reset;"
@@ -170,8 +171,9 @@ class Faults:
             pods = by_family(self.get(other, "nodes")["spec"]["podCIDRs"])[self.family]
             with self.stopped(f"{node}-proxy"), self.without_route(self.nodes[node], pods):
                 self.ends("client web", "route", f"{node} has no route to .*/{lost}")
-        with self.without_route(self.nodes["n3"], self.address):
-            self.ends("client web", "route", f"n3 has no route to {self.address}")
+        # The node agent restores this route periodically. It cannot be stopped, because it performs the check.
+        self.ends("client web", "route", f"n3 has no route to {self.address}",
+                  lambda: self.without_route(self.nodes["n3"], self.address))
         with self.without_route(self.client, "default"):
             self.ends("client web", "route", "client has no route")
         switch = "/proc/sys/net/" + ("ipv6/conf/all/forwarding" if self.family == V6 else "ipv4/ip_forward")
