@@ -65,7 +65,9 @@ final class ClusterWatch {
     }
     let owner = LoopBound(self, on: loop)
     for path in paths where watches[path] == nil {
-      let isMetadataOnly = Self.isMetadataOnly(path)
+      let showsAddresses =
+        settings.requiresToken && path == ClusterObjects.Collection.endpoints.rawValue
+      let isMetadataOnly = Self.isMetadataOnly(path) && !showsAddresses
       watches[path] = Task(executorPreference: loop) { [client, loop] in
         for await received in client.watchCollection(path, metadataOnly: isMetadataOnly) {
           let change = isMetadataOnly ? received.mapObjects(ClusterObjects.identity) : received
@@ -83,7 +85,7 @@ final class ClusterWatch {
     guard watches[path] != nil else { return }
     if case .interrupted(let failure) = change { return logFailure(of: failure, at: path) }
     copies[path, default: CollectionCache()].apply(change)
-    // These objects are only counted, and define no targets.
+    // These objects define no targets.
     guard !Self.isMetadataOnly(path) else { return }
     hasChanged = true
     scheduleDiscovery()

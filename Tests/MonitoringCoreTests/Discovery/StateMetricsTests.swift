@@ -14,6 +14,9 @@ import Testing
   @Test func `the metrics include workloads`() throws {
     let job = try page(.jobs, "status: {startTime: '1970-01-01T00:01:00Z'}")
     #expect(job.contains(#"kube_job_status_start_time{job_name="a",} 60.0"#))
+    #expect(job.contains(#"kube_job_info{job_name="a",} 1.0"#) && !job.contains("deadline"))
+    let deployment = try page(.deployments, "spec: {paused: true}")
+    #expect(deployment.contains(#"kube_deployment_spec_paused{deployment="a",} 1.0"#))
     let set = try page(.statefulSets, "status: {currentRevision: b, updateRevision: c}")
     #expect(set.contains(#"statefulset_status_update_revision{statefulset="a",revision="c",} 1"#))
     let cronJob = try page(.cronJobs, "status: {active: [{}, {}]}")
@@ -38,6 +41,46 @@ import Testing
     #expect(pod.contains(#"kube_pod_status_qos_class{pod="a",qos_class="Burstable",} 1.0"#))
   }
 
+  @Test func `the metrics name every claim that a pod uses`() throws {
+    let pod = try page(
+      .pods,
+      """
+      spec: {volumes: [{name: b, persistentVolumeClaim: {claimName: c, readOnly: true}},
+                       {name: d, ephemeral: {}}, {name: e, emptyDir: {}}]}
+      """)
+    #expect(pod.contains(#"claims_readonly{pod="a",volume="b",persistentvolumeclaim="c",} 1.0"#))
+    #expect(pod.contains(#"claims_info{pod="a",volume="d",persistentvolumeclaim="a-d",} 1.0"#))
+    #expect(!pod.contains(#"volume="e""#))
+  }
+
+  @Test func `init containers have the same series as other containers`() throws {
+    let container = "[{name: b, resources: {requests: {cpu: 1}, limits: {memory: 1Mi}}}]"
+    let status = "[{name: b, restartCount: 7, state: {waiting: {reason: CrashLoopBackOff}}}]"
+    let regular = try page(
+      .pods, "spec: {containers: \(container)}\nstatus: {containerStatuses: \(status)}")
+    let initial = try page(
+      .pods, "spec: {initContainers: \(container)}\nstatus: {initContainerStatuses: \(status)}")
+    #expect(initial.contains(#"_init_container_status_restarts_total{pod="a",container="b",} 7"#))
+    #expect(initial == regular.replacing("kube_pod_container", with: "kube_pod_init_container"))
+  }
+
+  @Test func `the metrics list each address of Endpoints once`() throws {
+    let text = try page(
+      .endpoints,
+      """
+      subsets: [{notReadyAddresses: [{ip: 10.0.0.1}], ports: [{port: 1}, {port: 2}]},
+                {notReadyAddresses: [{ip: 10.0.0.1}], ports: [{port: 3}]}]
+      """)
+    let expected = """
+      kube_endpoint_info{endpoint="a",} 1.0
+      kube_endpoint_address_available{endpoint="a",} 0.0
+      kube_endpoint_address_not_ready{endpoint="a",} 3.0
+      kube_endpoint_address{endpoint="a",ip="10.0.0.1",ready="false",} 1.0
+
+      """
+    #expect(text == expected)
+  }
+
   @Test func `a Secret is reduced to its identity, and never named`() {
     let secret: JSONValue = [
       "metadata": ["name": "login", "uid": "u", "annotations": ["applied": "sesame"]],
@@ -57,6 +100,7 @@ import Testing
     let object: JSONValue = [
       "metadata": ["name": "private", "uid": "u"],
       "spec": ["externalName": "private.example", "ingressClassName": "private"],
+      "subsets": [["addresses": [["ip": "private"]]]],
     ]
     let objects = ClusterObjects([collection.rawValue: [object]])
     let text = StateMetrics.renderMetrics(of: objects).text

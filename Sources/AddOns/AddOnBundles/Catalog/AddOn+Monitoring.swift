@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 6, summary: "Prometheus-compatible metrics and alerts",
+    name: "monitoring", version: 7, summary: "Prometheus-compatible metrics and alerts",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",

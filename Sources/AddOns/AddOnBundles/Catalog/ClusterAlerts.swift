@@ -52,7 +52,10 @@ enum ClusterAlerts {
       for: "5m", summary: "Node {{ $labels.node }} is not ready."),
     alertRule(
       "PodCrashLooping",
-      #"max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])"#,
+      #"""
+      max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])
+        or max_over_time(kube_pod_init_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])
+      """#,
       for: "15m",
       summary: "Container {{ $labels.container }} in pod {{ $labels.pod }} is crash looping."),
     alertRule(

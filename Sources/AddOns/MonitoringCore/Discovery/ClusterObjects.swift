@@ -31,7 +31,8 @@ public struct ClusterObjects: Sendable {
     case configMaps = "/api/v1/configmaps"
     case secrets = "/api/v1/secrets"
 
-    /// Whether the monitor needs only the `identity(of:)` each object.
+    /// Whether the monitor needs only the `identity(of:)` each object. With
+    /// authentication, it also reads the addresses of Endpoints.
     public var isMetadataOnly: Bool {
       [.networkPolicies, .endpoints, .configMaps, .secrets].contains(self)
     }

@@ -6,6 +6,7 @@ extension StateMetrics {
     beginObject(deployment.metadata, kind: "deployment")
     addSeries("labels")
     addSeries("spec_replicas", count: deployment.spec.replicas)
+    addSeries("spec_paused", isTrue: deployment.spec.paused)
     addSeries("status_replicas", count: status.replicas)
     addSeries("status_replicas_ready", count: status.readyReplicas)
     addSeries("status_replicas_available", count: status.availableReplicas)
@@ -21,6 +22,7 @@ extension StateMetrics {
     addSeries("spec_replicas", count: replicaSet.spec.replicas)
     addSeries("status_replicas", count: replicaSet.status.replicas)
     addSeries("status_ready_replicas", count: replicaSet.status.readyReplicas)
+    addSeries("status_observed_generation", count: replicaSet.status.observedGeneration)
     addSeries("metadata_generation", count: replicaSet.metadata.generation)
     add(owners: replicaSet.metadata.ownerReferences)
   }
@@ -30,6 +32,7 @@ extension StateMetrics {
     beginObject(statefulSet.metadata, kind: "statefulset")
     addSeries("labels")
     addSeries("replicas", count: statefulSet.spec.replicas)
+    addSeries("status_replicas_current", count: status.currentReplicas)
     addSeries("status_replicas", count: status.replicas)
     addSeries("status_replicas_ready", count: status.readyReplicas)
     addSeries("status_replicas_available", count: status.availableReplicas)
@@ -51,6 +54,7 @@ extension StateMetrics {
     addSeries("status_number_available", count: status.numberAvailable)
     addSeries("status_number_unavailable", count: status.numberUnavailable)
     addSeries("status_number_misscheduled", count: status.numberMisscheduled)
+    addSeries("status_observed_generation", count: status.observedGeneration)
     addSeries("metadata_generation", count: daemonSet.metadata.generation)
   }
 
@@ -60,6 +64,12 @@ extension StateMetrics {
     beginObject(
       metadata, kind: "job",
       identity: [("namespace", metadata.namespace), ("job_name", metadata.name)])
+    addSeries("info")
+    let settings = [
+      ("spec_parallelism", job.spec.parallelism), ("spec_completions", job.spec.completions),
+      ("spec_active_deadline_seconds", job.spec.activeDeadlineSeconds),
+    ]
+    for case (let name, let value?) in settings { addSeries(name, count: value) }
     addSeries("status_active", count: status.active)
     addSeries("status_succeeded", count: status.succeeded)
     addSeries("status_failed", count: status.failed)

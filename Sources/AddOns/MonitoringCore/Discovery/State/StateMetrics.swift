@@ -34,11 +34,12 @@ public struct StateMetrics {
     if showsNames {
       objects.typedObjects(of: .services).forEach { state.add(service: $0) }
       objects.typedObjects(of: .ingresses).forEach { state.add(ingress: $0) }
+      objects.typedObjects(of: .endpoints).forEach { state.add(endpoints: $0) }
     } else {
       state.addIdentities(objects[.services], kind: "service", byName: false)
       state.addIdentities(objects[.ingresses], kind: "ingress", byName: false)
+      state.addIdentities(objects[.endpoints], kind: "endpoint", byName: false)
     }
-    state.addIdentities(objects[.endpoints], kind: "endpoint", byName: showsNames)
     state.addIdentities(objects[.configMaps], kind: "configmap", byName: showsNames)
     state.addIdentities(objects[.secrets], kind: "secret", byName: false)
     state.addIdentities(
@@ -91,8 +92,8 @@ public struct StateMetrics {
   }
 
   /// Adds the time in seconds since 1970, if there is one.
-  mutating func addSeries(_ name: String, time: WallTime?) {
-    if let time { addSeries(name, value: Double(time.milliseconds / 1000)) }
+  mutating func addSeries(_ name: String, _ labels: Pairs = [], time: WallTime?) {
+    if let time { addSeries(name, labels, value: Double(time.milliseconds / 1000)) }
   }
 
   /// Adds a series for each choice. The one that matches the label's value is 1, and the others are
