@@ -50,6 +50,26 @@ private func silence(
     #expect(rig.posts.count == count)
   }
 
+  /// The alert is about `bank`. The rule and the receiver are in the namespace `owner`.
+  @Test(arguments: ["shop", "bank", "keelson-monitoring"], ["shop", "bank", "keelson-monitoring"])
+  func `only its owner or an administrator silences a rule for the owner`(
+    owner: String, silencer: String
+  ) throws {
+    let rig = try RulerRig(rules: "")
+    let rule = "groups: [{name: a, rules: [{alert: Busy, expr: 1, labels: {namespace: bank}}]}]"
+    try rig.apply(silences: [silence(in: silencer)])
+    try rig.handle(.rules([RulerRig.object(rule, in: owner)]))
+    try rig.handle(.configurations([RulerRig.object(RulerRig.receivers, in: owner)]))
+    let isSilenced = [owner, "keelson-monitoring"].contains(silencer)
+    #expect(rig.posts.isEmpty == isSilenced)
+
+    let request = try #require(
+      AlertmanagerRequest(
+        method: "GET", path: "/api/v2/alerts", parameters: [], body: Bytes(), namespace: owner))
+    let listed = try JSONValue(parsing: rig.ruler.alertsResponse(to: request, now: 0).body)
+    #expect(listed[0]?["status"]?["state"]?.string == (isSilenced ? "suppressed" : "active"))
+  }
+
   @Test(arguments: ["a", "z"])
   func `a team cannot silence an alert by defining a copy of it`(team: String) throws {
     let rig = try RulerRig(rules: "")

@@ -4,11 +4,13 @@ import PromQL
 
 /// Shows rules and alerts as the `data` of Prometheus' `/api/v1/rules` and `/api/v1/alerts`.
 extension Ruler {
-  /// Returns the data of `/api/v1/alerts`. A silenced alert has the additional field `silencedBy`.
+  /// Returns the data of `/api/v1/alerts`. An alert that is silenced for the receivers in the
+  /// add-on's namespace has the additional field `silencedBy`.
   public func alertsPage(now: Int64) -> JSONValue {
     let alerts = groups.valuesByKey.flatMap { scheduled in
       scheduled.state.alerts.map { alert -> JSONValue in
-        let ids = silences(of: alert, from: scheduled.group.origin, now: now).map(\.id)
+        let ids = firingAlert(alert, from: scheduled.group.origin, now: now)
+          .silences(for: SourceObjectReference.privilegedNamespace).map(\.id)
         guard !ids.isEmpty else { return alert.page }
         return JSONMergePatch.apply(
           ["silencedBy": .array(ids.map(JSONValue.string))], to: alert.page)

@@ -163,14 +163,14 @@ public struct Ruler: Core {
 
   func firingAlerts(now: Int64) -> [FiringAlert] {
     groups.valuesByKey.flatMap { scheduled in
-      let rule = scheduled.group.origin
-      return scheduled.state.alerts.filter(\.isFiring).map {
-        FiringAlert(alert: $0, rule: rule, silences: silences(of: $0, from: rule, now: now))
+      scheduled.state.alerts.filter(\.isFiring).map {
+        firingAlert($0, from: scheduled.group.origin, now: now)
       }
     }
   }
 
-  func silences(of alert: Alert, from rule: SourceObjectReference, now: Int64) -> [Silence] {
-    silenceIndex.silences(of: alert.labels, from: rule, now: now)
+  func firingAlert(_ alert: Alert, from rule: SourceObjectReference, now: Int64) -> FiringAlert {
+    let silences = silenceIndex.silences(of: alert.labels, from: rule, now: now)
+    return FiringAlert(alert: alert, rule: rule, silences: silences)
   }
 }

@@ -80,7 +80,8 @@ struct Notifier: Sendable {
           integration.isAlertmanager
           ? ([:], Self.alertmanagerTiming) : (route.groupLabels(of: alert.labels), route.timing)
         let empty = NotificationOutbox.AlertGroup(timing: timing)
-        let isSilenced = !integration.isAlertmanager && firing.isSilenced(for: integration.origin)
+        let isSilenced =
+          !integration.isAlertmanager && !firing.silences(for: integration.origin.namespace).isEmpty
         groups[integration.key, default: [:]][labels, default: empty].add(
           alert, isSilenced: isSilenced)
       }

@@ -4,12 +4,10 @@ struct FiringAlert {
   let rule: SourceObjectReference
   let silences: [Silence]
 
-  /// Returns whether the notifications of an AlertmanagerConfig are silenced. If a team's rule
-  /// watches another namespace, that namespace cannot stop the notifications to the team.
-  func isSilenced(for configuration: SourceObjectReference) -> Bool {
-    let isOwnRule = configuration.namespace == rule.namespace && !rule.isPrivileged
-    return silences.contains {
-      !isOwnRule || $0.origin.isPrivileged || $0.origin.namespace == rule.namespace
-    }
+  /// Returns the silences that stop the notifications to the receivers in a namespace. If a rule
+  /// watches another namespace, that namespace cannot stop the notifications to the rule's owner.
+  func silences(for namespace: String) -> [Silence] {
+    guard namespace == rule.namespace else { return silences }
+    return silences.filter { $0.origin.isPrivileged || $0.origin.namespace == namespace }
   }
 }

@@ -23,9 +23,9 @@ extension Ruler {
       return AlertmanagerRequest.failure(400, "\(error)")
     }
     let alerts = firingAlerts(now: now).compactMap { firing -> JSONValue? in
-      let labels = firing.alert.labels
+      let (labels, silences) = (firing.alert.labels, firing.silences(for: request.namespace))
       guard isVisible(labels["namespace"]) || isVisible(firing.rule.namespace),
-        parameter(firing.silences.isEmpty ? "active" : "silenced") != "false",
+        parameter(silences.isEmpty ? "active" : "silenced") != "false",
         filters.allSatisfy({ $0.accepts(labels[$0.name]) })
       else { return nil }
       let integrations = notifier.destinations(of: firing).map(\.integration)
@@ -33,18 +33,18 @@ extension Ruler {
       guard receiverFilter.value.isEmpty || receivers.contains(where: receiverFilter.accepts) else {
         return nil
       }
-      return Self.alertmanagerJSON(of: firing, receivers: receivers.sorted(), now: now)
+      return Self.alertmanagerJSON(
+        of: firing.alert, silences: silences, receivers: receivers.sorted(), now: now)
     }
     return (200, Bytes(JSONValue.array(alerts).text()))
   }
 
-  private static func alertmanagerJSON(of firing: FiringAlert, receivers: [String], now: Int64)
-    -> JSONValue
-  {
-    let alert = firing.alert
+  private static func alertmanagerJSON(
+    of alert: Alert, silences: [Silence], receivers: [String], now: Int64
+  ) -> JSONValue {
     let status: JSONValue = [
-      "state": firing.silences.isEmpty ? "active" : "suppressed",
-      "silencedBy": .array(firing.silences.map { .string($0.id) }), "inhibitedBy": [],
+      "state": silences.isEmpty ? "active" : "suppressed",
+      "silencedBy": .array(silences.map { .string($0.id) }), "inhibitedBy": [],
     ]
     return [
       "labels": JSONValue(labels: alert.labels),
