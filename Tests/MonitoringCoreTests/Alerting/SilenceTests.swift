@@ -144,6 +144,14 @@ private func silence(
     #expect(try summary(of: request("POST", "silences", body: body)).hasPrefix(bytes: "400 "))
   }
 
+  @Test func `a silence beyond the namespace's limit is not listed as active`() throws {
+    let silences = try (100...300).map { try silence(id: "\($0)") }
+    let action = try request("GET", "silences").action(among: silences, now: 0)
+    let body = if case .respond(let response) = action { response.body } else { Bytes() }
+    let states = try JSONValue(parsing: body).array?.map { $0["status"]?["state"]?.string }
+    #expect(states == Array(repeating: "active", count: 200) + ["pending"])
+  }
+
   @Test func `only a listed silence can be expired`() throws {
     let text = try summary(of: request("DELETE", "silence/id"))
     #expect(text.contains(#""endsAt":"1970-01-01T00:00:02.000Z","duration":null"#))

@@ -70,6 +70,11 @@ public struct AlertmanagerRequest: Sendable {
   /// Returns the action for the request, given the objects at `silencesPath`.
   public func action(among objects: [JSONValue], now: Int64) -> Action {
     let silences = objects.compactMap { try? Silence($0) }
+    let ignored = Set(SilenceIndex.applyLimit(to: silences, now: now).excess.map(\.id))
+    // A silence beyond the namespace's limit takes effect only after another one is gone.
+    func json(of silence: Silence) -> JSONValue {
+      silence.alertmanagerJSON(in: ignored.contains(silence.id) ? .pending : silence.state(at: now))
+    }
     func withSilence(_ id: String, _ body: (Silence) throws -> Action) rethrows -> Action {
       try silences.first { $0.id == id }.map(body)
         ?? .respond(Self.failure(404, "silence not found"))
@@ -77,9 +82,10 @@ public struct AlertmanagerRequest: Sendable {
     do {
       switch operation {
       case .listAlerts: preconditionFailure("the ruler lists the alerts")
-      case .listSilences: return .respond(try list(silences, now: now))
+      case .listSilences:
+        return .respond((200, Bytes(JSONValue.array(try select(silences).map(json)).text())))
       case .getSilence(let id):
-        return withSilence(id) { .respond((200, Bytes($0.alertmanagerJSON(at: now).text()))) }
+        return withSilence(id) { .respond((200, Bytes(json(of: $0).text()))) }
       case .createSilence(let posted): return try creation(of: posted, beside: silences, now: now)
       case .updateSilence(let id, let posted):
         return try withSilence(id) { silence in
@@ -131,7 +137,7 @@ public struct AlertmanagerRequest: Sendable {
   }
 
   /// As in Alertmanager, a filter selects the silences that have the same matcher.
-  private func list(_ silences: [Silence], now: Int64) throws(JSONFieldError) -> QueryAPI.Response {
+  private func select(_ silences: [Silence]) throws(JSONFieldError) -> [Silence] {
     let filters = try filters()
     let selected = silences.filter { silence in
       filters.allSatisfy { filter in
@@ -140,8 +146,7 @@ public struct AlertmanagerRequest: Sendable {
         }
       }
     }
-    let sorted = selected.sorted { ($0.endsAt, $0.id) < ($1.endsAt, $1.id) }
-    return (200, Bytes(JSONValue.array(sorted.map { $0.alertmanagerJSON(at: now) }).text()))
+    return selected.sorted { ($0.endsAt, $0.id) < ($1.endsAt, $1.id) }
   }
 
   private func creation(of posted: JSONValue, beside silences: [Silence], now: Int64) throws

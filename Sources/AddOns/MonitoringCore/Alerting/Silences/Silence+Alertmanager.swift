@@ -21,9 +21,9 @@ extension Silence {
     return spec
   }
 
-  func alertmanagerJSON(at now: Int64) -> JSONValue {
+  func alertmanagerJSON(in state: State) -> JSONValue {
     [
-      "id": .string(id), "status": ["state": .string(state(at: now).rawValue)],
+      "id": .string(id), "status": ["state": .string(state.rawValue)],
       "matchers": .array(matchers.map(Self.alertmanagerJSON(of:))),
       "startsAt": JSONValue(time: startsAt), "endsAt": JSONValue(time: endsAt),
       "updatedAt": JSONValue(time: updatedAt), "createdBy": .string(createdBy),

@@ -19,12 +19,9 @@ struct SilenceIndex {
   /// Replaces the silences, and returns a warning for each that is newly ignored.
   mutating func update(_ listed: [JSONValue], now: Int64) -> [AlertingWarning] {
     let warnings = objects.update(listed, by: Self.parse).warnings
-    let oldestFirst = all.filter { $0.state(at: now) != .expired }
-      .sorted { ($0.startsAt, $0.id) < ($1.startsAt, $1.id) }
-    let byNamespace = Dictionary(grouping: oldestFirst, by: \.origin.namespace)
-    let excess = byNamespace.valuesByKey.flatMap { $0.dropFirst(Self.countMax) }
+    let (applied, excess) = Self.applyLimit(to: all, now: now)
     let unreported = excess.filter { !ignored.contains($0.id) }
-    unexpired = byNamespace.mapValues { Array($0.prefix(Self.countMax)) }
+    unexpired = applied
     ignored = Set(excess.map(\.id))
     let message =
       "the namespace already has \(Self.countMax) silences. This silence is ignored until one of "
@@ -33,6 +30,19 @@ struct SilenceIndex {
       + unreported.prefix(AlertingWarning.countMax).map {
         AlertingWarning(origin: $0.origin, reason: .invalid, message: message)
       }
+  }
+
+  /// Splits the unexpired silences into those that apply, by namespace, and those beyond the limit.
+  static func applyLimit(to silences: [Silence], now: Int64) -> (
+    applied: [String: [Silence]], excess: [Silence]
+  ) {
+    let oldestFirst = silences.filter { $0.state(at: now) != .expired }
+      .sorted { ($0.startsAt, $0.id) < ($1.startsAt, $1.id) }
+    let byNamespace = Dictionary(grouping: oldestFirst, by: \.origin.namespace)
+    return (
+      byNamespace.mapValues { Array($0.prefix(countMax)) },
+      byNamespace.valuesByKey.flatMap { $0.dropFirst(countMax) }
+    )
   }
 
   /// Returns the active silences that match an alert. Those of a namespace apply only to the alerts
