@@ -72,6 +72,9 @@ class Teams(lab.Case):
             self.assertIn("must not match the empty string", errors(*matcher))
         self.assertIn("must be a regular expression", errors("*One", "=~"))
         self.assertIn("must not be zero", errors("One", duration="0s"))
+        for duration in "banana", "1.5h":
+            self.assertRegex(errors("One", duration=duration), "such as 1h30m$")
+        self.assertIn("delete the Silence first", errors("One", duration="1h", endsAt="2030-01-01T00:00:00Z"))
         self.assertIn("must not be before", errors("One", startsAt="2030-01-02T00:00:00Z", endsAt="2030-01-01T00:00:00Z"))
         self.assertEqual([errors(".+", "=~"), errors("*One"), errors("", "!=")], [""] * 3)
 

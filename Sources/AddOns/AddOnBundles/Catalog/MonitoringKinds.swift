@@ -115,17 +115,21 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
     let fields: JSONValue = [
       "matchers": matchers.merging(["minItems": 1, "maxItems": 32]),
       "startsAt": time, "endsAt": time,
-      "duration": text.merging([
-        "pattern": "^([0-9]{1,5}w)?([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,5}m)?([0-9]{1,5}s)?$"
-      ]),
+      "duration": text.merging(["maxLength": 30]).merging(
+        validations([
+          "self.matches('^([0-9]{1,5}w)?([0-9]{1,5}d)?([0-9]{1,5}h)?([0-9]{1,5}m)?([0-9]{1,5}s)?$')":
+            "must be whole numbers with the units w, d, h, m and s, in that order, such as 1h30m",
+          "!self.matches('^(0+[wdhms])*$')": "must not be zero",
+        ])),
       "createdBy": text.merging(["maxLength": 256]), "comment": text.merging(["maxLength": 4096]),
     ]
     return objectSchema(fields, required: ["matchers"]).merging(
       validations([
-        "has(self.endsAt) != has(self.duration)": "specify either endsAt or duration",
+        "has(self.endsAt) || has(self.duration)": "specify either endsAt or duration",
+        "!has(self.endsAt) || !has(self.duration)":
+          "specify either endsAt or duration; if amtool has set endsAt, delete the Silence first",
         "!has(self.endsAt) || !has(self.startsAt) || self.endsAt >= self.startsAt":
           "endsAt must not be before startsAt",
-        "!has(self.duration) || self.duration.matches('[1-9]')": "duration must not be zero",
       ]))
   }
 
