@@ -138,6 +138,19 @@ class Alerts(lab.Case):
         self.assertEqual(paged[0]["commonAnnotations"], {"summary": "1.5k orders wait"})
         self.assertEqual(query(SERVER, 'ALERTS{alertname="LongQueue"}'), [])
 
+    def test_a_monitor_that_cannot_read_its_rules_is_not_ready_and_lists_no_alerts(self):
+        def statuses():
+            return [lab.run("curl", "-so/dev/null", "-w%{http_code}", SERVER + path, check=False).stdout
+                    for path in ("/-/healthy", "/-/ready", "/api/v1/alerts", "/api/v1/rules")]
+
+        os.kill(server := self.cluster.pid("apiserver-1"), signal.SIGSTOP)
+        try:
+            os.kill(self.cluster.pid("addon-monitoring"), signal.SIGKILL)
+            self.until(lambda: statuses() == ["200", "503", "503", "503"])
+        finally:
+            os.kill(server, signal.SIGCONT)
+        self.until(lambda: statuses() == ["200"] * 4)
+
     def test_only_the_namespace_of_the_add_on_may_call_the_loopback(self):
         pager = self.serve("127.0.0.1")
         for namespace in self.namespace, "keelson-monitoring":

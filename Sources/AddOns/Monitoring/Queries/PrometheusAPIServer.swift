@@ -19,6 +19,8 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
   /// Nil without a cluster.
   var tokens: TokenReviewer?
   var alertmanager: AlertmanagerAPIHandler?
+  /// Whether the alerting configuration is still unknown, so that no alerts are evaluated or sent.
+  var isLoadingRules: () -> Bool = { false }
   var nodeAddresses: Set<IPAddress> = []
   private(set) var addresses: [SocketAddress] = []
   private let allowedClients: [IPRange]
@@ -31,6 +33,10 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
   /// proxy.
   private static let readPermission = AccessPermission(
     "get", "services/proxy", named: "prometheus:9090", in: "keelson-monitoring")
+  /// The paths whose response would falsely report health while `isLoadingRules` holds.
+  private static let pathsNeedingRules: Set = [
+    "/-/ready", "/api/v1/alerts", "/api/v1/rules", "/api/v2/alerts",
+  ]
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
 
   init(
@@ -63,6 +69,10 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
         .forbidden, "\(request.peer.host) is outside the cluster: \(advice)\n", on: stream)
     }
     guard let target = NamespacedPath(request.path.text) else { return sendNotFound(on: stream) }
+    if Self.pathsNeedingRules.contains(target.path), isLoadingRules() {
+      let message = "the monitor has not read its rules from the API server; run 'keelson status'"
+      return send(QueryAPI.unavailableResponse(message), on: stream)
+    }
     if target.path.hasPrefix(bytes: AlertmanagerRequest.pathPrefix) {
       return handleAlertmanagerRequest(request, to: target, on: stream)
     }

@@ -10,6 +10,8 @@ import MonitoringCore
 final class RulerRunner {
   private let host: CoreHost<Ruler>
   private var watches: [Task<Void, Never>] = []
+  /// The paths of the collections about which the API server has not responded yet.
+  private var unlistedPaths: Set<String> = []
   /// The number of notifications and file writes in progress.
   private var unfinishedCount = 0
   /// The threads that evaluate rule groups. There are two, so that one slow group does not block
@@ -54,6 +56,7 @@ final class RulerRunner {
   }
 
   func registerHandlers(on port: PrometheusAPIServer) {
+    port.isLoadingRules = { [weak self] in self?.unlistedPaths.isEmpty == false }
     port.handlers["/api/v1/alerts"] = { [host] _ in
       host.core.alertsPage(now: Machine.wallTime().milliseconds)
     }
@@ -89,7 +92,9 @@ final class RulerRunner {
     _ path: String, isOptional: Bool = false,
     as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event
   ) {
-    let host = LoopBound(host, on: loop)
+    let (host, owner) = (LoopBound(host, on: loop), LoopBound(self, on: loop))
+    let markListed: @Sendable () -> Void = { owner.value.unlistedPaths.remove(path) }
+    unlistedPaths.insert(path)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
       var (copy, isInterrupted, hasListed) = (CollectionCache(), false, false)
       for await change in client.watchCollection(path) {
@@ -97,8 +102,11 @@ final class RulerRunner {
           if isOptional, !hasListed, [403, 404].contains(failure.status) {
             ProcessProblemsFile.set([], of: path)
             loop.submit { host.value.enqueue(event([])) }
+            loop.submit(markListed)
             continue
           }
+          // Without the add-on, the cluster may not have this kind at all.
+          if failure.status == 404 { loop.submit(markListed) }
           if !isInterrupted {
             logger.warn(
               "failed to watch the API server for alerting configuration; retrying",
@@ -114,6 +122,7 @@ final class RulerRunner {
           ProcessProblemsFile.set([], of: path)
           copy.apply(change)
           loop.submit { [objects = copy.objects] in host.value.enqueue(event(objects)) }
+          loop.submit(markListed)
         }
       }
     }
