@@ -291,6 +291,39 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true])
+  func `the downward API shows the allocated limit while a resize is deferred`(isPodLevel: Bool) {
+    var harness = harness()
+    func resize(cpu: Int, memory: String, image: String) {
+      let resources = """
+        "resources":{"limits":{"memory":"\(memory)"},"requests":{"cpu":"\(cpu)"}}
+        """
+      let field = """
+        "resourceFieldRef":{"containerName":"main","resource":"limits.memory","divisor":"1Mi"}
+        """
+      let container = """
+        "image":"\(image)","volumeMounts":[{"name":"v","mountPath":"/v"}],
+        "env":[{"name":"LIMIT","valueFrom":{\(field)}}]
+        """
+      let volumes = #""volumes":[{"name":"v","downwardAPI":{"items":[{"path":"a",\#(field)}]}}],"#
+      put(
+        &harness, container + (isPodLevel ? "" : "," + resources),
+        spec: volumes + (isPodLevel ? resources + "," : ""))
+    }
+    resize(cpu: 1, memory: "100Mi", image: "web:1")
+    put(&harness, #""image":"web:1","resources":{"requests":{"cpu":"5"}}"#, uid: "u2")
+    // The new image restarts the container, which resolves its variables again.
+    resize(cpu: 4, memory: "500Mi", image: "web:2")
+    harness.advance(.seconds(6))
+    let restarted = harness.node.desiredState("u1")?["main"]
+    #expect(restarted?.attempt == 2)
+    #expect(restarted?.spec.environment.last?.value == "100")
+    #expect(file(harness, "a") == "100")
+    harness.deletePod("u2")
+    harness.advance(.seconds(6))
+    #expect(file(harness, "a") == "500")
+  }
+
   @Test func `an invalid ephemeral container does not affect the other containers`() throws {
     var harness = harness()
     put(&harness)

@@ -31,7 +31,7 @@ extension AgentPod {
         setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
       prerequisites.advanceSetup(
         setup, sources: usableConfigSources, desiredState: desiredState,
-        decodingContext: node.decodingContext, &context)
+        decodingContext: decodingContext(on: node), &context)
     }
     var input = planInput
     input.rejection = node.rejection
@@ -52,6 +52,16 @@ extension AgentPod {
       if !input.preparedSpecs.isEmpty { effects = node.planner.plan(input, now: context.now) }
     }
     return effects
+  }
+
+  /// Returns the node's decoding context, with the resources that a pending resize leaves in place.
+  private func decodingContext(on node: NodeContext) -> PodDecodingContext {
+    guard resizeRejection != nil, let desiredState else { return node.decodingContext }
+    var context = node.decodingContext
+    for container in desiredState.containers {
+      context.allocatedResources[container.spec.name] = container.spec.oci?.resources
+    }
+    return context
   }
 
   private var usableConfigSources: ConfigSourceContents? {
@@ -83,7 +93,7 @@ extension AgentPod {
       else { return nil }
       return last
     }
-    var decodingContext = node.decodingContext
+    var decodingContext = decodingContext(on: node)
     decodingContext.configSources = sources.variables
     decodingContext.addresses.assigned = readySandbox.addresses
     return prerequisites.containerSpec(

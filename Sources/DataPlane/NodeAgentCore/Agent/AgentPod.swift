@@ -30,7 +30,12 @@ struct AgentPod: Sendable {
   /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
   private(set) var configSources: ConfigSourceContents? = ConfigSourceContents()
   var admittedAt: ClockReading?
-  @IndirectOptional var resizeRejection: WaitingReason?
+  @IndirectOptional var resizeRejection: WaitingReason? {
+    didSet {
+      // Downward API files show the new resources only once the resize is admitted.
+      if (oldValue == nil) != (resizeRejection == nil) { prerequisites.invalidateVolumeContents() }
+    }
+  }
   var resizeEvents = ResizeEventTracker()
   @Indirect var prerequisites = PodPrerequisites()
   @IndirectOptional private(set) var desiredState: DesiredPodState?

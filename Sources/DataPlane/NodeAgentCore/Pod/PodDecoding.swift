@@ -22,6 +22,9 @@ public struct PodDecodingContext: Equatable, Sendable {
   public var addresses = PodAddresses()
   /// The values that `resourceFieldRef` returns for limits that a container does not set.
   public var allocatable = ResourceAmounts()
+  /// The resources that containers keep while a resize is pending, by container name. They replace
+  /// the CPU and memory of the spec in a `resourceFieldRef`.
+  var allocatedResources: [String: ContainerResources] = [:]
 
   public init() {}
 

@@ -191,9 +191,15 @@ struct PodFieldResolver {
       throw reader["resource"].expectationError("a resource such as limits.cpu")
     }
     let isLimit = parts[0] == "limits"
-    let amounts = ResourceAmounts(isLimit ? target.resources.limits : target.resources.requests)
+    var amounts = ResourceAmounts(isLimit ? target.resources.limits : target.resources.requests)
     // A container without a limit has that of its pod, or else that of the node.
-    let podLimits = pod.spec.resources?.limits ?? .empty
+    var podLimits = pod.spec.resources?.limits ?? .empty
+    if let allocated = decodingContext.allocatedResources[target.name] {
+      let kept = isLimit ? allocated.limits : allocated.requests
+      (amounts.cpuMilli, amounts.memoryBytes) = (kept.cpuMillicores ?? 0, kept.memoryBytes ?? 0)
+      // The allocated limits already include those that the container inherits.
+      podLimits = .empty
+    }
     switch parts[1] {
     case "cpu":
       let defaultLimit = podLimits["cpu"]?.milliValue ?? decodingContext.allocatable.cpuMilli
