@@ -48,6 +48,17 @@ class PodLevelResources(Case):
         self.kubectl("exec", "steps", "--", "rm", "/dev/shm/fill")
         lab.until(lambda: reasons() == ["ResizeCompleted", "ResizeError", "ResizeStarted"], lambda: str(reasons()))
 
+    def test_a_refused_decrease_changes_no_container(self):
+        """Each container is below the new limit, but together they exceed it."""
+        names = ("first", "second")
+        fill = "dd if=/dev/zero of=/dev/shm/{} bs=1M count=25; exec sleep 3600"
+        self.create(lab.pod("refused", containers=[lab.container(name, fill.format(name)) for name in names], resources=memory("100Mi")))
+        for name in names:
+            self.wait_log("refused", "records out", container=name)
+        self.patch("refused/resize", {"spec": {"resources": memory("40Mi")}})
+        self.wait("refused", lambda pod: "below current usage" in str(pod["status"]))
+        self.assertEqual([self.memory_limit("refused", name) for name in names], [100 << 20] * 2)
+
     def test_a_container_is_resized_within_its_pods_amounts(self):
         self.create(lab.pod("inner", main={"resources": memory("32Mi")}, resources=memory("64Mi")))
         self.wait("inner")

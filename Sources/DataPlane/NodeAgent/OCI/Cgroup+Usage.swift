@@ -63,7 +63,8 @@ extension Cgroup {
     }
   }
 
-  private var memoryBytes: Int64? {
+  /// The memory usage of the cgroup and its descendants, including the page cache.
+  var memoryBytes: Int64? {
     readNumber(in: selectByVersion(v1: "memory.usage_in_bytes", v2: "memory.current"))
   }
 

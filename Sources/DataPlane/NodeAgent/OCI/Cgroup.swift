@@ -38,34 +38,40 @@ struct Cgroup: Sendable {
 
   /// Throws if the memory limit is below the current usage.
   func setLimits(_ desired: CgroupValues) throws(HostOperationError) {
-    let old = values.memoryBytes
-    let limit = desired.memoryBytes ?? .max
-    // Clients match the kubelet's wording.
-    var tooLow: HostOperationError {
-      let usage = readNumber(in: version == .v1 ? "memory.usage_in_bytes" : "memory.current") ?? 0
-      return HostOperationError(
-        "attempting to set memory limit (\(limit)) below current usage (\(usage))")
-    }
     // cgroup v2 would free memory by killing processes, whereas v1 returns EBUSY.
-    if version == .v2, limit < old ?? .max, unreclaimableBytes >= limit { throw tooLow }
+    if version == .v2 { try checkMemoryUsage(fits: desired) }
     for setting in desired.orderedSettings(
-      version, hasSwapAccounting: hasControllerFile(version.swapFile), oldMemoryBytes: old)
+      version, hasSwapAccounting: hasControllerFile(version.swapFile),
+      oldMemoryBytes: values.memoryBytes)
     {
       do throws(Errno) { try write(setting) } catch {
-        if error == .busy { throw tooLow }
+        if error == .busy { throw limitBelowUsageError(desired) }
         throw HostOperationError(
           "cannot set \(path(of: setting.file) ?? setting.file) to \(setting.text): \(error)")
       }
     }
   }
 
+  /// Throws if `desired` lowers the memory limit below the memory that cannot be reclaimed.
+  func checkMemoryUsage(fits desired: CgroupValues) throws(HostOperationError) {
+    guard let limit = desired.memoryBytes, limit < values.memoryBytes ?? .max else { return }
+    if unreclaimableBytes >= limit { throw limitBelowUsageError(desired) }
+  }
+
+  /// The error for a memory limit that is too low. Clients match the kubelet's wording.
+  private func limitBelowUsageError(_ desired: CgroupValues) -> HostOperationError {
+    let limit = desired.memoryBytes ?? .max
+    return HostOperationError(
+      "attempting to set memory limit (\(limit)) below current usage (\(memoryBytes ?? 0))")
+  }
+
   var outOfMemoryKills: Int { Int(statValue("oom_kill", in: version.oomKillsFile)) }
 
-  /// The memory that the kernel cannot reclaim by dropping the page cache. cgroup v2 only.
+  /// The memory that the kernel cannot reclaim by dropping the page cache.
   private var unreclaimableBytes: Int64 {
-    let all = readNumber(in: "memory.current") ?? 0
-    return all - statValue("active_file", in: "memory.stat")
-      - statValue("inactive_file", in: "memory.stat")
+    // In cgroup v1, only the values with this prefix include descendants.
+    let (stats, prefix) = (readKeyedStats(in: "memory.stat"), version == .v1 ? "total_" : "")
+    return (memoryBytes ?? 0) - stats(prefix + "active_file") - stats(prefix + "inactive_file")
   }
 
   // MARK: - Members

@@ -76,15 +76,17 @@ struct ContainerCgroups: Sendable {
   }
 
   /// Updates the cgroups of the pod and its running containers, so that a container's limit never
-  /// exceeds its pod's.
+  /// exceeds its pod's. Changes nothing if any of the new memory limits is below the usage.
   func resize(
     pod resources: PodResources, containers: [String: ContainerResources]
   ) throws(HostOperationError) {
-    try createOrRaisePodCgroup(resources)
-    for (name, resources) in containers.sorted(by: { $0.key < $1.key }) {
-      try cgroup(container: name).setLimits(CgroupValues(resources))
+    var changes = containers.sorted { $0.key < $1.key }.map {
+      (cgroup(container: $0.key), CgroupValues($0.value))
     }
-    try pod.setLimits(CgroupValues(resources.total))
+    changes.append((pod, CgroupValues(resources.total)))
+    for (cgroup, values) in changes { try cgroup.checkMemoryUsage(fits: values) }
+    try createOrRaisePodCgroup(resources)
+    for (cgroup, values) in changes { try cgroup.setLimits(values) }
   }
 
   func remove(container: String) throws(HostOperationError) {
