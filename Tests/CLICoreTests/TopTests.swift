@@ -26,6 +26,18 @@ import Testing
     #expect(balance[.pods] == ResourceTotals(total: 10, requested: 2, used: 1, free: 8))
   }
 
+  @Test func `a pod-level limit replaces the sum of the containers' limits`() {
+    func limits(pod: JSONValue, containers: JSONValue...) -> [Int64?] {
+      let list = containers.map { limits -> JSONValue in ["resources": ["limits": limits]] }
+      let spec: JSONValue = ["resources": ["limits": pod], "containers": .array(list)]
+      let summary = PodResourceSummary(["spec": spec], measured: UsageMeasurements())
+      return [summary?.limit(.cpu), summary?.limit(.memory)]
+    }
+    let container: JSONValue = ["cpu": "100m", "memory": "1Ki"]
+    #expect(limits(pod: ["cpu": "1"], containers: container, container) == [1000, 2048])
+    #expect(limits(pod: ["memory": "4Ki"], containers: container, [:]) == [nil, 4096])
+  }
+
   @Test func `an overcommitted node does not reduce the free capacity of other nodes`() {
     let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
     let nodes = NodeResourceSummary.summaries(

@@ -8,6 +8,8 @@ public struct PodResourceSummary: Sendable {
   let used: [TopResource: Int64]
   /// The limits of the main containers and the sidecars.
   private let limits: [ResourceAmounts]
+  /// The limits in `spec.resources`.
+  private let podLimits: ResourceAmounts
 
   static let resources: [TopResource] = [.cpu, .memory, .storage]
 
@@ -22,14 +24,17 @@ public struct PodResourceSummary: Sendable {
     let initContainers = pod["spec"]?["initContainers"]?.array ?? []
     let sidecars = initContainers.filter { $0["restartPolicy"]?.string == "Always" }
     limits = (main + sidecars).map { ResourceAmounts(CoreV1.Container(value: $0).resources.limits) }
+    podLimits = ResourceAmounts(CoreV1.Pod(pod).spec.resources?.limits ?? .empty)
   }
 
   func requestedAmount(_ resource: TopResource) -> Int64 {
     resource.amount(in: summary.requirements.requests, pods: 1)
   }
 
-  /// Returns nil if a container has no limit.
+  /// Returns the pod-level limit, or else the sum for the containers; nil if one of them has none.
   func limit(_ resource: TopResource) -> Int64? {
+    let podLimit = resource.amount(in: podLimits, pods: 1)
+    guard podLimit == 0 else { return podLimit }
     let amounts = limits.map { resource.amount(in: $0, pods: 1) }
     return amounts.contains(0) ? nil : amounts.sum
   }
