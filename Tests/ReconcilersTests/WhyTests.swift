@@ -62,6 +62,29 @@ import Testing
     #expect(scene.why(.pod, "p").contains("with a request of 3750m cpu"))
   }
 
+  @Test(arguments: [
+    ("PodResizePending", "Deferred", "no cpu", "PodResizePending (Deferred): no cpu"),
+    ("PodResizePending", "Infeasible", "no cpu.", "PodResizePending (Infeasible): no cpu"),
+    ("PodResizeInProgress", "Error", "in use", "PodResizeInProgress (Error): in use"),
+    ("PodResizeInProgress", "", "", "PodResizeInProgress"),
+  ])
+  mutating func `why reports an incomplete resize`(
+    type: String, reason: String, message: String, expected: String
+  ) {
+    scene.run(podObject("p"))
+    let resize: JSONValue = [
+      "type": .string(type), "status": "True", "reason": .string(reason),
+      "message": .string(message),
+    ]
+    for (status, state) in [("True", "is ready"), ("False", "is not ready")] {
+      let ready: JSONValue = ["type": "Ready", "status": .string(status)]
+      scene.world.edit(StorageScene.key(.pod, "p"), ["status", "conditions"], [ready, resize])
+      let sentence = scene.why(.pod, "p")
+      #expect(sentence.hasPrefix("pod/p \(state)"))
+      #expect(sentence.hasSuffix(". The resize of pod/p is not complete: \(expected)."))
+    }
+  }
+
   @Test mutating func `why explains a pod that does not fit on a full node`() {
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "unschedulable"], true)
     scene.run(

@@ -18,12 +18,26 @@ extension ObjectStatusExplainer {
     if let cause = explainProblem(ofNode: info.node) {
       return cause.prependingEffect("\(pod.title) \(info.isReady ? "may have stopped" : state)")
     }
-    guard info.isReady else {
-      return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)")
-    }
-    var explanation = StatusExplanation("\(pod.title) is ready on node/\(info.node)")
-    if !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
+    var explanation =
+      info.isReady
+      ? StatusExplanation("\(pod.title) is ready on node/\(info.node)")
+      : explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)")
+    if info.isReady, !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
+    explanation.note = resizeNote(about: pod)
     return explanation
+  }
+
+  /// Returns a sentence with the conditions of an incomplete resize; nil if there is none.
+  private func resizeNote(about pod: StoredObject) -> String? {
+    let conditions = CoreV1.Pod(pod).status.conditions
+    let clauses = ["PodResizePending", "PodResizeInProgress"].compactMap { type -> String? in
+      guard conditions.isTrue(type), let condition = conditions[type] else { return nil }
+      let reason = condition.reason.isEmpty ? "" : " (\(condition.reason))"
+      let message = formatAsClause(of: condition.message)
+      return type + reason + (message.isEmpty ? "" : ": \(message)")
+    }
+    guard !clauses.isEmpty else { return nil }
+    return "The resize of \(pod.title) is not complete: " + clauses.joined(separator: "; ")
   }
 
   func isServing(_ pod: StoredObject) -> Bool {
