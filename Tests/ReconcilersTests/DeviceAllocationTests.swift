@@ -138,6 +138,26 @@ import Testing
     #expect(devices(of: "q") == ["a"])
   }
 
+  @Test mutating func `why suggests deleting a pod only if that frees enough devices`() throws {
+    try offer([device("a")])
+    try submit("holder", [request()])
+    #expect(devices(of: "holder") == ["a"])
+    func suggestion(for name: String) throws -> String? {
+      let explainer = ObjectStatusExplainer(scenario.view, elected: [], now: NodeScenario.start)
+      return explainer.explain(try #require(scenario.pod(name))).suggestion
+    }
+    try submit("one", [request()])
+    try submit("two", [request("r", ["count": 2])])
+    scenario.runUntilIdle()
+    #expect(try suggestion(for: "one") == "it would fit if you delete the pod default/holder")
+    #expect(try suggestion(for: "two") == "no single change was found that would make it fit")
+    // A claim keeps its devices while another pod uses it.
+    scenario.put(
+      podObject("sharer", spec: ["resourceClaims": [["name": "c", "resourceClaimName": "holder"]]]))
+    scenario.runUntilIdle()
+    #expect(try suggestion(for: "one") == "no single change was found that would make it fit")
+  }
+
   @Test mutating func `the allocator waits for all slices of a pool`() throws {
     try offer([device("a")], slices: 2)
     try submit("p", [request()])

@@ -63,12 +63,17 @@ struct ResourceClaim {
     return .updateStatus(from: object, to: updated.json)
   }
 
-  /// Returns the write that removes a consumer from `reservedFor`. Removing the last consumer also
-  /// deallocates the devices, unless another program allocated them.
+  /// Returns the write that removes a consumer from `reservedFor`.
   func releaseIntent(by uid: String) -> WriteIntent {
+    .updateStatus(from: object, to: released(by: uid).json)
+  }
+
+  /// Returns the claim without a consumer. Removing the last consumer also deallocates the devices,
+  /// unless another program allocated them.
+  func released(by uid: String) -> ResourceV1.ResourceClaim {
     var updated = view
     updated.status.reservedFor.removeAll { $0.uid == uid }
     if updated.status.reservedFor.isEmpty, isProtected { updated.status = .empty }
-    return .updateStatus(from: object, to: updated.json)
+    return updated
   }
 }

@@ -115,7 +115,7 @@ struct SchedulingSuggestions {
   /// Returns how many of these pods must be removed, in this order, or nil if removing all is not
   /// enough.
   private func requiredRemovalCount(of pods: [StoredObject]) -> Int? {
-    var (filters, changed) = (dryRun.filters, [String: NodeState]())
+    var (filters, changed, view) = (dryRun.filters, [String: NodeState](), view)
     for (count, pod) in zip(1..., pods) {
       let name = pod.indexFields.node
       guard var node = changed[name] ?? dryRun.snapshot.node(named: name),
@@ -123,9 +123,23 @@ struct SchedulingSuggestions {
       else { continue }
       changed[node.name] = node
       filters.topology.adjustCounts(assigned.podClass, on: node, by: -1)
+      if filters.devices != nil, Self.releaseClaims(of: pod, in: &view) {
+        let tracker = DeviceAllocationTracker(view)
+        do { filters.devices = try tracker.makeDeviceFilter(for: dryRun.pod) } catch { return nil }
+      }
       if filters.isFeasible(node) { return count }
     }
     return nil
+  }
+
+  /// Releases the ResourceClaims that are reserved for a pod. Returns false if there are none.
+  private static func releaseClaims(of pod: StoredObject, in view: inout ClusterView) -> Bool {
+    let claims = pod.objectKey.map { view.members(of: .reservedClaims(pod: $0)) } ?? []
+    for claim in claims {
+      let json = ResourceClaim(claim).released(by: pod.meta.uid).json
+      _ = view.put(StoredObject(key: claim.key, json: json, createRevision: 0, modRevision: 0))
+    }
+    return !claims.isEmpty
   }
 
   // MARK: - Changes to a node
