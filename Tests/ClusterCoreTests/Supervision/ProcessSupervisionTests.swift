@@ -115,6 +115,20 @@ private struct SimulatedSupervisor {
     }
   }
 
+  @Test func `a reset ends the backoff of a waiting process, and does not restart a running one`() {
+    var host = SimulatedSupervisor(canStart: false)
+    host.run(seconds: 40)
+    host.canStart = true
+    host.send(.backoffReset)
+    #expect(host.pid != nil)
+    host.exit()
+    let pid = host.pid
+    host.send(.backoffReset)
+    #expect(pid != nil && host.pid == pid)
+    host.exit()
+    #expect(host.pid != nil)
+  }
+
   @Test func `a handover starts one new process, and the exit of the old one is ignored`() {
     var host = SimulatedSupervisor()
     host.send(.successorRequested("p"), .successorRequested("p"))

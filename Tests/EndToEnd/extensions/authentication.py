@@ -1,6 +1,8 @@
 """--authentication-config, with two OIDC issuers on loopback."""
 
 import json
+import os
+import signal
 import sys
 import time
 from pathlib import Path
@@ -133,6 +135,24 @@ class AuthenticationConfiguration(script_case.ScriptCase):
         self.keelson("down")
         self.write(jwt=[], unknown=1)
         self.assertIn(f"{self.file}: unknown: unknown field", self.keelson("up"))
+
+    def test_a_restart_by_up_is_not_a_crash_and_up_ends_the_backoff(self) -> None:
+        def logged(message: str) -> int:
+            lines = Path(self.cluster, "logs/supervise.log").read_text().splitlines()
+            return sum(message in line and "apiserver-1" in line for line in lines)
+
+        self.write(jwt=[])
+        self.up("--nodes=0")
+        self.up(self.flag)
+        lab.until(lambda: logged("process stopped for a restart"), "the restart in the log")
+        self.assertEqual(logged("process exited"), 0)
+        self.write(jwt=[], unknown=1)
+        lab.until(lambda: "cannot reload" in self.keelson("status"), "the problem in the status")
+        os.kill(int(Path(self.cluster, "run/apiserver-1.pid").read_text().split()[0]), signal.SIGKILL)
+        lab.until(lambda: logged("process exited") >= 5, "the crash loop")
+        self.write(jwt=[])
+        self.up()
+        self.assertFalse(Path(self.cluster, "run/apiserver-1.crashes").exists())
 
     def test_up_refuses_what_it_cannot_honor(self) -> None:
         entry = self.robots_entry()

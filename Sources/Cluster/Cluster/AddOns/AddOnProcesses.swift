@@ -45,8 +45,7 @@ struct AddOnProcesses {
       guard let running = try ProcessCommandLine(try processes.process(name)),
         running.arguments != arguments
       else { continue }
-      try processes.requestRestart(running.process, named: name)
-      _ = try processes.terminate([running.process], grace: Self.grace)
+      try processes.restart([(name, running.process)], grace: Self.grace)
     }
   }
 

@@ -76,6 +76,20 @@ struct ClusterProcesses {
     return killed
   }
 
+  /// Terminates processes as `terminate` does, so that the supervisor restarts them immediately and
+  /// does not count a crash.
+  func restart(_ targets: [(name: String, process: ProcessStatus)], grace: Duration) throws(Errno) {
+    for (name, process) in targets where try isStillRunning(process) {
+      try Files.replace(directory.restartMarker(of: name), with: Bytes())
+    }
+    _ = try terminate(targets.map(\.process), grace: grace)
+  }
+
+  /// Returns those of the named processes that are running.
+  func running(_ names: [String]) throws -> [(name: String, process: ProcessStatus)] {
+    try names.compactMap { name in try process(name).map { (name, $0) } }
+  }
+
   /// Terminates a process so that the supervisor restarts it immediately, without backoff.
   func requestRestart(_ process: ProcessStatus, named name: String) throws(Errno) {
     try Files.replace(directory.restartMarker(of: name), with: Bytes())

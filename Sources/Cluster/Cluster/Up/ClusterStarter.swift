@@ -350,10 +350,11 @@ struct ClusterStarter {
     else { return }
     let processes = try ClusterProcesses(directory: directory)
     let desiredRows = Set(try ClusterCommandLines(plan, directory: directory).table.rows)
-    let outdated = try ClusterCommandLines(earlier, directory: directory).table.rows
-      .filter { !desiredRows.contains($0) }.compactMap { try processes.process($0.name) }
+    let earlierRows = try ClusterCommandLines(earlier, directory: directory).table.rows
+    let outdated = try processes.running(
+      earlierRows.filter { !desiredRows.contains($0) }.map(\.name))
     guard !outdated.isEmpty else { return }
-    _ = try processes.terminate(outdated, grace: .seconds(5))
+    try processes.restart(outdated, grace: .seconds(5))
     steps.printStep("processes", "\(outdated.count) stopped, to restart with the new settings")
   }
 
@@ -398,7 +399,7 @@ struct ClusterStarter {
       plan.nodes + [HostMembership.hostAgentName]
       + AddOnProcesses(plan: plan, directory: directory).names
       + (usesOIDC ? plan.apiServers.map(\.name) : [])
-    _ = try processes.terminate(names.compactMap { try processes.process($0) }, grace: .seconds(5))
+    try processes.restart(processes.running(names), grace: .seconds(5))
     steps.printStep(
       "HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
@@ -406,7 +407,11 @@ struct ClusterStarter {
   func startSupervisor(_ plan: ClusterPlan, lastSync: CompletedCertificateSync? = nil) async throws
   {
     let processes = try ClusterProcesses(directory: directory)
-    if try processes.isSupervised() { return steps.printStep("supervisor", "already running") }
+    if try processes.isSupervised() {
+      // The user may have corrected the cause of a crash loop.
+      try Files.replace("\(directory.run)/\(ClusterSupervisor.backoffResetName)", with: Bytes())
+      return steps.printStep("supervisor", "already running")
+    }
     var arguments = ["supervise", "--dir", directory.path]
     // A controller manager that is already running may have outdated CAs, and only a sync under a
     // supervisor restarts it.

@@ -37,6 +37,8 @@ final class ClusterSupervisor {
   private var copyTimer: RepeatingTimer?
   private var isStopping = false
 
+  /// Replacing this file in the `run` directory resets every process's backoff and crash count.
+  static let backoffResetName = "backoff-reset"
   private static let repairInterval = Duration.seconds(10)
 
   private struct SupervisedProcess {
@@ -115,6 +117,7 @@ final class ClusterSupervisor {
           self?.reloadProcessTable()
         }
         self?.startReplacementProcesses()
+        if changes.contains(where: { $0.name == Self.backoffResetName }) { self?.resetBackoff() }
         if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) {
           self?.restoreKeyOwnership()
         }
@@ -295,7 +298,11 @@ final class ClusterSupervisor {
       while let (pid, exit) = try Process.reapAnyExitedChild() {
         status.handleChildExit(pid)
         for (name, process) in processes where process.pid == pid && process.watcher == nil {
-          logger.warn("process exited", ["process": name, "status": exit.shellCode])
+          if Files.exists(directory.restartMarker(of: name)) {
+            logger.info("process stopped for a restart", ["process": name])
+          } else {
+            logger.warn("process exited", ["process": name, "status": exit.shellCode])
+          }
           let requestsRestart = exit.shellCode == StoreProcess.restartExitCode
           if !requestsRestart { CrashCount(of: name, in: directory).record(exit) }
           handleExit(name, pid: pid, requestsRestart: requestsRestart)
@@ -311,6 +318,12 @@ final class ClusterSupervisor {
     processes[name]?.watcher = nil
     let wasRequested = (try? Files.remove(directory.restartMarker(of: name))) != nil
     host.enqueue(.exited(name, pid: pid, wasRequested: wasRequested || requestsRestart))
+  }
+
+  private func resetBackoff() {
+    // A count that cannot be removed expires within a minute.
+    for name in processes.keys { try? CrashCount(of: name, in: directory).remove() }
+    host.enqueue(.backoffReset)
   }
 
   /// Starts the requested replacement processes. A command requests one by renaming a process's PID

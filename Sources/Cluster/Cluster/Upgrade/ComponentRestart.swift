@@ -35,7 +35,7 @@ struct ComponentRestart {
   private func restartTogether(_ changes: [HostUpgrade.OutdatedProcess]) throws {
     let processes = try ClusterProcesses(directory: starter.directory)
     let components = changes.filter { $0.row != nil }
-    _ = try processes.terminate(components.map(\.commandLine.process), grace: .seconds(5))
+    try processes.restart(components.map { ($0.name, $0.commandLine.process) }, grace: .seconds(5))
     for component in components {
       try Files.removeTree(starter.directory.predecessorPIDFile(of: component.name))
     }

@@ -20,6 +20,8 @@ public struct ProcessSupervision: Core, Sendable {
     case started(String, pid: Int32?)
     /// `wasRequested` is true if a command stopped the process in order to restart it.
     case exited(String, pid: Int32, wasRequested: Bool)
+    /// Earlier failures no longer count, and the processes that wait for their backoff start now.
+    case backoffReset
     /// A second process must start and take over the sockets of the running one.
     case successorRequested(String)
     /// The result of `inspect`.
@@ -98,6 +100,11 @@ public struct ProcessSupervision: Core, Sendable {
           return Self.backOff(&$0, now: now)
         }
         ($0.state, $0.failures) = (.waiting(until: now), 0)
+      }
+    case .backoffReset:
+      for index in processes.indices {
+        processes[index].failures = 0
+        if case .waiting = processes[index].state { processes[index].state = .waiting(until: now) }
       }
     case .successorRequested(let name):
       updateProcess(name) { if case .running = $0.state { $0.state = .waiting(until: now) } }
