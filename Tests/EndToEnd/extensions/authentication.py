@@ -97,7 +97,11 @@ class AuthenticationConfiguration(script_case.ScriptCase):
         self.write(jwt=[self.staff_entry() | {"userValidationRule": []}])
         lab.until(lambda: "cannot reload" in self.keelson("status"), "the problem in the status")
         self.assertIn("jwt[0].userValidationRule", Path(self.cluster, "logs/apiserver-1.log").read_text())
-        self.assertIn("the API server could not start again", self.keelson("up", "--restart"))
+        self.assertRegex(self.keelson("up"), "(?s)Warning: the API server could not start again.*jwt")
+        plan = Path(self.cluster, "cluster.json").read_text()
+        for flag in ("--restart", "--api-servers=2"):
+            self.assertRegex(self.keelson("up", flag), "(?s)the API server could not start again.*then try again")
+        self.assertEqual(Path(self.cluster, "cluster.json").read_text(), plan)
         self.assertEqual((self.user(robot)["username"], self.anonymous("/version")), ("robot:ann", 200))
         self.write(jwt=[self.staff_entry()], anonymous={"enabled": False})
         lab.until(lambda: self.user(robot) == 401, "the removal of the issuer")
@@ -128,13 +132,14 @@ class AuthenticationConfiguration(script_case.ScriptCase):
         lab.run(lab.KEELSON, "restore", f"{self.scratch}/backup.tar", f"--dir={self.cluster}")
         self.assertEqual((self.user(self.robots.token("ES256"))["username"], self.anonymous("/livez")), ("robot:ann", 401))
 
-    @lab.slow(30)
     def test_up_names_the_file_that_became_invalid_while_the_cluster_was_down(self) -> None:
         self.write(jwt=[])
         self.up("--nodes=0", self.flag)
         self.keelson("down")
+        log = Path(self.cluster, "logs/supervise.log").read_text()
         self.write(jwt=[], unknown=1)
         self.assertIn(f"{self.file}: unknown: unknown field", self.keelson("up"))
+        self.assertEqual(Path(self.cluster, "logs/supervise.log").read_text(), log)
 
     def test_a_restart_by_up_is_not_a_crash_and_up_ends_the_backoff(self) -> None:
         def logged(message: str) -> int:

@@ -46,6 +46,7 @@ struct ClusterStarter {
   /// Continues the start after `runPreflightChecks` and `acquireLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
+    try checkAPIServerFiles()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
     try await HostChangeRunner(starter: self).run()
     if let problem = directory.registriesProblem {
@@ -181,6 +182,40 @@ struct ClusterStarter {
     do { _ = try SchedulerConfiguration(file: directory.schedulerFile) } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
+  }
+
+  /// Checks the files that the saved API server flags name. An invalid one is an error if `up`
+  /// would start an API server, and otherwise a warning. New flags were checked when parsed.
+  private func checkAPIServerFiles() throws {
+    guard options.apiServerFlags == nil, !options.isStoreOnly,
+      let plan = try ClusterPlan.read(directory), !plan.apiServerFlags.isEmpty,
+      (change.roles ?? plan.membership?.host.roles ?? .all).contains(.controlPlane)
+    else { return }
+    do {
+      try APIServerOptions.checkFiles(namedBy: plan.apiServerFlags)
+    } catch {
+      // At boot and after a restore, the store and the pods must start even without an API server.
+      if !isServiceStart, !isRestoring, try startsAPIServer(plan) { throw error }
+      printError("Warning: \(error.messageWithoutAdvice); correct the file")
+    }
+  }
+
+  /// Whether this start would add, start or restart an API server.
+  private func startsAPIServer(_ earlier: ClusterPlan) throws -> Bool {
+    func commands(_ plan: ClusterPlan) throws -> [ProcessTable.Row] {
+      try ClusterCommandLines(plan, directory: directory).table.rows.filter { row in
+        plan.apiServers.contains { $0.name == row.name }
+      }
+    }
+    var plan = earlier
+    try options.apply(to: &plan)
+    let running = try ClusterProcesses(directory: directory).running(plan.apiServers.map(\.name))
+    if running.count < max(plan.apiServers.count, options.apiServers ?? 1) { return true }
+    if restarts || change.address != nil || change.roles != nil || change.apiAddress != nil {
+      return true
+    }
+    return try commands(plan) != commands(earlier)
+      || plan.usesOIDC && ProxyEnvironment(directory: directory).isOutdated(replacesAll: false)
   }
 
   /// Throws if the running supervisor lacks a capability that containers need. Restarting only the
@@ -392,13 +427,10 @@ struct ClusterStarter {
     let environment = ProxyEnvironment(directory: directory)
     guard try environment.save(replacesAll: isServiceStart || !isRunning), isRunning, !restarts
     else { return }
-    let usesOIDC = plan.apiServerFlags.contains {
-      $0.hasPrefix(bytes: "--oidc-issuer-url=") || $0.hasPrefix(bytes: "--authentication-config=")
-    }
     let names =
       plan.nodes + [HostMembership.hostAgentName]
       + AddOnProcesses(plan: plan, directory: directory).names
-      + (usesOIDC ? plan.apiServers.map(\.name) : [])
+      + (plan.usesOIDC ? plan.apiServers.map(\.name) : [])
     try processes.restart(processes.running(names), grace: .seconds(5))
     steps.printStep(
       "HTTP proxy", "restarting the node agent and other users of the changed variables")
@@ -495,6 +527,15 @@ struct ClusterStarter {
     }
     await client.close()
     steps.printStep("namespaces", ManifestApplyPlanner.systemNamespaces.joined(separator: ", "))
+  }
+}
+
+extension ClusterPlan {
+  /// Whether the API servers may connect to an OIDC issuer, and so use the HTTP proxy variables.
+  fileprivate var usesOIDC: Bool {
+    apiServerFlags.contains {
+      $0.hasPrefix(bytes: "--oidc-issuer-url=") || $0.hasPrefix(bytes: "--authentication-config=")
+    }
   }
 }
 

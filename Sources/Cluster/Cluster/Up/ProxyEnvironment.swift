@@ -11,15 +11,20 @@ struct ProxyEnvironment {
     ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap { [$0, $0.lowercased(), "CONTAINERD_" + $0] })
 
   private var path: String { directory.run + "/proxy-environment" }
+  private var current: [String] { Machine.environment.filter(Self.isProxyVariable).sorted() }
 
   /// Saves the variables of this process, and returns whether the saved values have changed. If
   /// none is set, the saved values are kept unless `replacesAll` is true, because `sudo` removes
   /// the variables.
   func save(replacesAll: Bool) throws -> Bool {
-    let current = Machine.environment.filter(Self.isProxyVariable).sorted()
-    guard replacesAll || !current.isEmpty, try current != savedVariables() else { return false }
+    guard try isOutdated(replacesAll: replacesAll) else { return false }
     try Files.update(path, to: Bytes(current.joined(separator: "\0")))
     return true
+  }
+
+  /// Whether `save` would change the saved values.
+  func isOutdated(replacesAll: Bool) throws -> Bool {
+    try (replacesAll || !current.isEmpty) && current != savedVariables()
   }
 
   /// Returns an environment in which the saved variables replace all proxy variables.
