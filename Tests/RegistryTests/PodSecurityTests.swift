@@ -104,6 +104,49 @@ import Testing
       ])
   }
 
+  private let restartOnResize: JSONValue = [
+    ["resourceName": "memory", "restartPolicy": "RestartContainer"]
+  ]
+
+  @Test func `a resize may not restart a container that runs only once`() throws {
+    let container: JSONValue = ["name": "i", "image": "a:1", "resizePolicy": restartOnResize]
+    let invalid = "Invalid value: \"RestartContainer\": must"
+    #expect(errors("spec", ["restartPolicy": "OnFailure", "containers": [container]]) == [])
+    #expect(
+      errors("spec", ["restartPolicy": "Never", "containers": [container]]) == [
+        "spec.containers[0].resizePolicy: \(invalid) be 'NotRequired' when pod `restartPolicy` is "
+          + "'Never'"
+      ])
+    #expect(errors("spec.initContainers", [container.with("restartPolicy", "Always")]) == [])
+    #expect(
+      errors("spec.initContainers", [container]) == [
+        "spec.initContainers[0].resizePolicy[0].restartPolicy: \(invalid) not be set to "
+          + "'RestartContainer' for non-sidecar initContainers"
+      ])
+    var cluster = ClusterHistory()
+    let pod = try cluster.create(.pod, podManifest.with("spec.restartPolicy", "Never"))
+    let resized = pod.with("spec.containers.0.resizePolicy", restartOnResize)
+    let rejection = cluster.rejection(of: .updateSubresource(from: pod, to: resized, .resize))
+    #expect(rejection?.message.contains("must be 'NotRequired'") == true)
+  }
+
+  @Test func `a stored resize policy blocks neither controllers, updates nor deletion`() throws {
+    let owner: JSONValue = [
+      "apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "u", "controller": true,
+    ]
+    let manifest = podManifest.with("spec.restartPolicy", "Never")
+      .with("spec.containers.0.resizePolicy", restartOnResize)
+      .with("spec.containers.0.resources.requests.cpu", "1")
+      .with("metadata.ownerReferences", [owner])
+    var cluster = ClusterHistory()
+    let pod = try cluster.create(.pod, manifest)
+    let updated = pod.with("spec.containers.0.image", "a:2")
+    let resized = pod.with("spec.containers.0.resources.requests.cpu", "2")
+    #expect(cluster.rejection(of: .update(from: pod, to: updated)) == nil)
+    #expect(cluster.rejection(of: .updateSubresource(from: pod, to: resized, .resize)) == nil)
+    #expect(cluster.rejection(of: .delete(pod, DeleteOptions(propagation: .background))) == nil)
+  }
+
   /// The pod validation rules of pkg/apis/core/validation.
   @Test(arguments: [
     ("volumes", #"[{"name":"v","csi":{}}]"#, "volumes[0].csi.driver: Required value"),

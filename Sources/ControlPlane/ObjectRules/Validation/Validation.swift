@@ -11,6 +11,13 @@ public enum Validation {
   ) -> [FieldError] {
     var validator = Validator()
     validator.apiVersion = apiVersion ?? kind.apiVersion
+    let owners = object["metadata"]?["ownerReferences"]?.array ?? []
+    validator.isCreatedFromTemplate = owners.contains { owner in
+      let version = owner["apiVersion"]?.string
+      return owner["controller"] == true
+        && (version == "apps/v1" || version == "batch/v1"
+          || owner["kind"]?.string == "ReplicationController")
+    }
     validator.validateMetadata(of: object, kind: kind, rules)
     rules.content(&validator, object)
     rules.newContent(&validator, object)

@@ -16,6 +16,7 @@ extension Validator {
       validator.validateLifecycle(of: container)
       validator.validateProbes(of: container)
       validator.validateRestartRules(of: container, isSidecar: false)
+      validator.validateResizeRestarts(of: container, in: "containers", of: spec)
       validator.validateHostPorts(of: container, seen: &hostPorts)
     }
     validateInitContainers(of: spec, volumes: volumes, names: &names)
@@ -29,6 +30,7 @@ extension Validator {
       let name = container.name
       if !name.isEmpty, !names.insert(name).inserted { validator.reportDuplicate("name", name) }
       validator.validateRestartRules(of: container, isSidecar: container.restartPolicy == "Always")
+      validator.validateResizeRestarts(of: container, in: "initContainers", of: spec)
       if container.restartPolicy == "Always" {
         validator.validateLifecycle(of: container)
         validator.validateProbes(of: container)

@@ -161,6 +161,26 @@ extension Validator {
       requireOneOf(["NotRequired", "RestartContainer"], "resizePolicy", policy.restartPolicy)
     }
   }
+
+  /// Rejects `RestartContainer` for a container that must not run again. `list` is the field of the
+  /// pod's spec that has the container.
+  mutating func validateResizeRestarts(
+    of container: CoreV1.Container, in list: String, of spec: CoreV1.PodSpec
+  ) {
+    let restart = "RestartContainer"
+    for (position, policy) in container.resizePolicy.enumerated()
+    where policy.restartPolicy == restart && !isCreatedFromTemplate {
+      if spec.restartPolicy == "Never" {
+        reportInvalid(
+          "resizePolicy", restart, "must be 'NotRequired' when pod `restartPolicy` is 'Never'")
+      }
+      if list == "initContainers", container.restartPolicy != "Always" {
+        reportInvalid(
+          "resizePolicy[\(position)].restartPolicy", restart,
+          "must not be set to 'RestartContainer' for non-sidecar initContainers")
+      }
+    }
+  }
 }
 
 /// The syntax of sysctl names: segments of lowercase letters, digits, `-` and `_`, separated by

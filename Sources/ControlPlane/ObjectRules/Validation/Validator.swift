@@ -20,6 +20,9 @@ struct Validator {
   /// A pod template that is not validated, because the object had it before the update. Its errors
   /// would be discarded as existing ones.
   var acceptedTemplate: JSONValue?
+  /// Whether a built-in workload controls the new object. A rule that is newer than the workload's
+  /// stored template must not prevent its controller from replacing pods.
+  var isCreatedFromTemplate = false
 
   private enum PathComponent {
     case field(String)
