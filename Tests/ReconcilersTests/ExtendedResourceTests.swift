@@ -52,6 +52,15 @@ private func container(_ name: String, cards: Int, isSidecar: Bool = false) -> J
 
   private var claimCount: Int { scenario.view.count(of: .resourceClaim) }
 
+  @Test(arguments: ["a b/c", "a.test/", "a.test/b/c", "requests.a.test/b", "kubernetes.io/b", "b"])
+  func `a class needs a valid extended resource name`(name: String) throws {
+    var copy = self
+    #expect(throws: (any Error).self) {
+      try copy.create(.deviceClass, "cards", ["extendedResourceName": .string(name)])
+    }
+    try copy.createClass()
+  }
+
   @Test mutating func `a pod waits for the class, and then for a free device`() throws {
     submit("p", cards: 2)
     #expect(node(of: "p") == "")

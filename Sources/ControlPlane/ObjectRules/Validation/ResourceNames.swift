@@ -1,4 +1,5 @@
 import Base
+import Objects
 import ReconcilerKit
 
 /// Classifies resource names (pkg/apis/core/helper).
@@ -39,6 +40,13 @@ enum ResourceNames {
   /// Whether a device plugin or a DeviceClass can provide the resource.
   static func isExtended(_ name: String) -> Bool {
     !isNative(name) || name.hasPrefix(bytes: ExtendedResourceClasses.implicitPrefix)
+  }
+
+  /// Whether the name is valid for an extended resource. A ResourceQuota must be able to name it
+  /// with the prefix `requests.`.
+  static func isValidExtended(_ name: String) -> Bool {
+    !isNative(name) && !name.hasPrefix(bytes: "requests.")
+      && NameSyntax.validateQualifiedName("requests." + name).isEmpty
   }
 
   static func mayOvercommit(_ name: String) -> Bool { isNative(name) && !isHugePages(name) }

@@ -13,8 +13,9 @@ extension Validator {
       let spec = ResourceV1.DeviceClassSpec(spec)
       validator.validateDeviceSelectors(spec.selectors)
       validator.validateDeviceConfiguration(spec.config.map { .init($0.json) }, requests: [])
-      if let name = spec.extendedResourceName, ResourceNames.isNative(name) {
-        validator.reportInvalid("extendedResourceName", name, "must be an extended resource name")
+      if let name = spec.extendedResourceName, !ResourceNames.isValidExtended(name) {
+        validator.reportInvalid(
+          "extendedResourceName", name, "must be a valid extended resource name")
       }
     }
   }
