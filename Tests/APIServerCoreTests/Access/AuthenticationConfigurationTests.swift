@@ -106,6 +106,15 @@ import Testing
     for change in changes { #expect(try user(entry, claims, change) == nil) }
   }
 
+  @Test(arguments: [("", "failed"), (", message: denied", "failed: denied")])
+  func `the error of a rule ends with its message, if any`(field: String, ending: String) throws {
+    let body = "jwt: [{\(Self.minimal), userValidationRules: [{expression: '1 > 2'\(field)}]}]"
+    let settings = try #require(try parse(body).issuers.first)
+    #expect(throws: OIDCSettings.InvalidTokenError("validation expression '1 > 2' \(ending)")) {
+      try settings.user(of: ["iss": "https://id.example", "aud": "a", "sub": "ann"])
+    }
+  }
+
   @Test func `a rule that is false or fails rejects the token`() throws {
     let entry = """
       \(Self.minimal), claimValidationRules: [{expression: "claims.exp - claims.nbf <= 60"}], \

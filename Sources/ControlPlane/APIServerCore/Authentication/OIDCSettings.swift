@@ -101,8 +101,8 @@ public struct OIDCSettings: Equatable, Sendable {
   private static func check(_ rules: [Rule], on input: Value) throws(InvalidTokenError) {
     for rule in rules {
       guard try rule.condition.isTrue(input) else {
-        throw InvalidTokenError(
-          "validation expression '\(rule.condition.text)' failed: \(rule.message)")
+        let detail = rule.message.isEmpty ? "" : ": \(rule.message)"
+        throw InvalidTokenError("validation expression '\(rule.condition.text)' failed\(detail)")
       }
     }
   }
