@@ -2,6 +2,7 @@ import APIServerCore
 import Base
 import JSON
 import Objects
+import ReconcilerKit
 import Testing
 
 @testable import ClusterHistory
@@ -40,6 +41,36 @@ import Testing
     #expect(data == ["x": "2"])
     try history.perform(history.plan(byName))
     #expect(data == ["x": "3"])
+  }
+
+  @Test func `a pod's resources are restored through the resize subresource`() throws {
+    func spec(_ resources: JSONValue) -> JSONValue {
+      ["containers": [["name": "c", "image": "a", "resources": resources]]]
+    }
+    history.patch(.pod, "p", ["spec": spec(["requests": ["cpu": "2m"], "limits": ["cpu": "1"]])])
+    let key = history.cluster.key(.pod, "p")
+    let live = try #require(history.cluster.view[key])
+    func writes(_ resources: JSONValue, labels: JSONValue? = nil) throws -> [PlannedWrite] {
+      var container = try #require(live.json["spec"]?["containers"]?.array?.first?.object)
+      container["resources"] = resources
+      var target = live.json
+      target.editMember("spec") { $0["containers"] = [.object(container)] }
+      target.editMember("metadata") { $0["labels"] = labels }
+      return PlannedWrite(key: key, live: live, target: target).splitBySubresource
+    }
+    func errors(_ writes: [PlannedWrite]) -> [String] {
+      writes.compactMap { $0.podUpdateError(in: history.cluster.view, at: history.now)?.path }
+    }
+    let smaller: JSONValue = ["requests": ["cpu": "1m"], "limits": ["cpu": "1"]]
+    #expect(try writes(smaller).map(\.isResize) == [true])
+    let both = try writes(smaller, labels: ["a": "b"])
+    let reader = try history.reader("undo", byName)
+    let steps = both.map { $0.undoStep(reader) }
+    let path = "/api/v1/namespaces/shop/pods/p"
+    #expect(steps.map(\.path) == [path + "/resize", path] && errors(both) == [])
+    #expect(steps.map(\.objectPath) == [path, path])
+    let unlimited = try writes(["requests": ["cpu": "2m"]])
+    #expect(errors(unlimited) == ["spec.containers[0].resources.limits"])
   }
 
   @Test func `later changes to other fields are kept`() throws {

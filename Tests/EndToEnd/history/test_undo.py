@@ -41,6 +41,29 @@ class Objects(Case):
         self.keelson(*command, "--yes", "--force")
         self.assertEqual(self.data("shared"), {"a": "0", "b": "bob"})
 
+    def test_it_reverts_a_resize_and_says_what_a_pod_does_not_allow(self):
+        def resize(**resources):
+            self.patch("resized/resize", {"spec": {"containers": [{"name": "main", "resources": resources}]}})
+
+        def state():
+            pod = self.get("resized")
+            return pod["spec"]["containers"][0]["resources"], pod["metadata"].get("labels", {})
+
+        original = {"requests": {"cpu": "10m"}}
+        self.create(lab.pod("resized", IDLE, main={"resources": original}))
+        self.wait("resized")
+        resize(requests={"cpu": "20m"})
+        self.keelson("undo", "pod/resized", "--dry-run")
+        self.keelson("undo", "pod/resized", "--yes")
+        self.assertEqual(state(), (original, {}))
+        since = self.revision()
+        resize(requests={"cpu": "30m"})
+        self.patch("resized", {"metadata": {"labels": {"a": "b"}}})
+        self.keelson("undo", "pod/resized", "--since", since, "--yes")
+        self.assertEqual(state(), (original, {}))
+        resize(limits={"cpu": "1"})
+        self.assertRegex(self.fails("undo", "pod/resized", "--dry-run"), "create it again.*limits cannot be removed")
+
     def test_a_preview_deletes_nothing_and_a_viewer_cannot_undo(self):
         _, as_viewer = self.user("viewer", "view")
         self.create(manifest("ConfigMap", "new", data={"a": "1"}))

@@ -8,7 +8,7 @@ public struct UndoStep: Equatable, Sendable {
   }
 
   public let action: Action
-  /// The object's path in the API, and the body of the request.
+  /// The path of the object or its subresource in the API, and the body of the request.
   public let path: String
   public let body: JSONValue
   /// The field managers to restore afterwards. Otherwise the next server-side apply would conflict.
@@ -24,6 +24,12 @@ public struct UndoStep: Equatable, Sendable {
 
   /// The command-line arguments that identify the object, such as `deployment.apps/web -n shop`.
   public var title: String { reference + (namespace.isEmpty ? "" : " -n \(namespace)") }
+
+  /// The object's path in the API, without a subresource.
+  public var objectPath: String {
+    let isResize = resource == "pods" && path.hasSuffix(bytes: "/pods/\(name)/resize")
+    return isResize ? String(path.dropLast("/resize".count)) : path
+  }
 
   /// Whether later objects would fail without this one, or start with the wrong data or template.
   var isPrerequisite: Bool {

@@ -110,7 +110,7 @@ struct UndoClient {
     log(CommandOutput.singleLine("\(step.title) \(step.action.rawValue)d"))
     guard let managers = step.managedFields else { return }
     do {
-      try await client.patch(step.path, merging: ["metadata": ["managedFields": managers]])
+      try await client.patch(step.objectPath, merging: ["metadata": ["managedFields": managers]])
     } catch {
       log("Warning: the next server-side apply of it may need --force-conflicts: \(error)")
     }

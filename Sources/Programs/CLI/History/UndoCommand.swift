@@ -44,7 +44,7 @@ extension Command {
     client.options.waitsUntilReady = values.boolean("wait")
     client.options.timeout = values.duration("timeout")
     let plan = try await client.prepareFirstPlan()
-    let count = Set((plan.steps + plan.deferred).map(\.path)).count
+    let count = Set((plan.steps + plan.deferred).map(\.objectPath)).count
     if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
     printOutput(
       isJSON ? plan.preview.text(.indented) : CommandOutput.formatUndoPreview(plan.preview))

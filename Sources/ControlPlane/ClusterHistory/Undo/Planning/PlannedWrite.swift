@@ -13,6 +13,8 @@ struct PlannedWrite {
   /// The object to write, or nil for a deletion.
   let target: JSONObject?
   var managedFields: JSONValue?
+  /// Whether the write uses a pod's `resize` subresource.
+  var isResize = false
 
   /// The sort key: dependencies precede workloads, and webhooks follow the workloads they need.
   var order: (Int, Bytes) {
@@ -46,8 +48,9 @@ struct PlannedWrite {
       fields = FieldChange.desiredStateChanges(from: live.json, to: target)
       object?.editMember("metadata") { $0["resourceVersion"] = resourceVersion }
     }
+    let path = "\(collection)/\(PercentEncoding.encoded(key.name))"
     return UndoStep(
-      action: action, path: "\(collection)/\(PercentEncoding.encoded(key.name))",
+      action: action, path: isResize ? path + "/resize" : path,
       body: object.map(JSONValue.object) ?? deleteOptions, managedFields: managedFields,
       reference: reader.kubectlName(to: key), resource: key.kind.qualifiedPlural,
       namespace: key.namespace, name: key.name, fields: fields.map { $0.json(of: key.kind) })

@@ -32,19 +32,20 @@ struct UndoPlanner {
     let losses = DataLossCheck(writes, selection, reader)
     let later = losses.awaitingBinding.union(reservations.keys)
     plan.deferred = writes.filter { later.contains($0.key) }.map { $0.undoStep(reader) }
-    writes = (writes.filter { !later.contains($0.key) } + reservations.values).sorted {
-      $0.order < $1.order
-    }
+    let changes = writes.filter { !later.contains($0.key) } + reservations.values
+    writes = changes.sorted { $0.order < $1.order }.flatMap { allowedWrites(for: $0) }
     plan.steps = writes.map { $0.undoStep(reader) }
     plan.conflicts += losses.conflicts
     plan.problems += readiness.problems
     plan.unready = readiness.unready
+    // A forecast cannot write to subresources.
+    let forecastWrites = writes.filter { !$0.isResize }
     guard reader.request["forecast"] == "true", plan.terminating.isEmpty,
-      let forecast = reader.forecast(of: writes)
+      let forecast = reader.forecast(of: forecastWrites)
     else { return }
     plan.forecast = forecast.effects
     plan.predictsFailure =
-      forecast.changes.count < writes.count
+      forecast.changes.count < forecastWrites.count
       || !readiness.workloads.isDisjoint(with: forecast.problems.compactMap(\.key))
   }
 
@@ -111,6 +112,22 @@ struct UndoPlanner {
     plan.conflicts += undo.conflicts.map { "\(title): \($0)" }
     writes.append(
       PlannedWrite(key: key, live: undo.live, target: target, managedFields: undo.managedFields))
+  }
+
+  /// Returns the writes that the API allows for a change, and reports the others as problems.
+  private mutating func allowedWrites(for change: PlannedWrite) -> [PlannedWrite] {
+    var allowed: [PlannedWrite] = []
+    for write in change.splitBySubresource {
+      guard let error = write.podUpdateError(in: view, at: reader.now) else {
+        allowed.append(write)
+        continue
+      }
+      let reason = error.description.split(byte: "\n").first ?? ""
+      plan.problems.append(
+        "\(reader.displayName(of: write.key)): to revert this change, delete the pod and create "
+          + "it again (\(reason))")
+    }
+    return allowed
   }
 
   /// Returns the object to write instead of a deleted one, or nil if there is none.
