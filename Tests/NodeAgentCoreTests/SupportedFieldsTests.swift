@@ -32,6 +32,7 @@ import Testing
     (#""hostAliases":[{"ip":"10.0.0.1"}],"#, "", "spec.hostAliases"),
     (#""dnsPolicy":"None","#, "", "spec.dnsPolicy"),
     (#""hostUsers":false,"#, "", "spec.hostUsers"),
+    (#""resources":{"limits":{"memory":"64Mi"}},"#, "", "spec.resources"),
     (#""securityContext":{"fsGroup":7},"#, "", "spec.securityContext.fsGroup"),
     (#""ofLaterVersions":{"a":1},"#, "", "spec.ofLaterVersions"),
     (
