@@ -5,10 +5,9 @@ import Testing
 
 @Suite struct `Cluster state metrics` {
   private func page(_ collection: ClusterObjects.Collection, _ fields: String) throws -> String {
-    var cluster = try SampleCluster()
-    try cluster.add(collection, "metadata: {name: a}\n" + fields)
-    return StateMetrics.renderMetrics(of: ClusterObjects(cluster.collections), showsNames: true)
-      .text
+    let object = try YAMLDocument.documents(in: Bytes("metadata: {name: a}\n" + fields))[0].value
+    let objects = ClusterObjects([collection.rawValue: [object]])
+    return StateMetrics.renderMetrics(of: objects, showsNames: true).text
   }
 
   @Test func `the metrics include workloads`() throws {
