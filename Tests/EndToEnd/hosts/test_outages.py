@@ -105,9 +105,16 @@ class Overload(StatusCase):
         self.await_findings(first)
         return first, *others
 
+    def start_busy_loops(self, *prefix, **options):
+        for _ in range(12 * os.cpu_count()):
+            loop = self.enterContext(subprocess.Popen([*prefix, "sh", "-c", "while :; do :; done"], **options))
+            self.addCleanup(loop.kill)
+
     @lab.slow(30)
     def test_members_that_get_no_cpu_for_five_seconds_keep_their_quorum(self):
         hosts = self.start_servers()
+        # The checks wait longer only on an overloaded host. The low priority leaves the CPU time to other tests.
+        self.start_busy_loops("nice", "-n19")
         with hung(*((host, f"{host.name}-store") for host in hosts)):
             status = self.enterContext(subprocess.Popen(hosts[0].command("keelson status -o json"), stdout=subprocess.PIPE))
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -117,10 +124,8 @@ class Overload(StatusCase):
     @lab.slow(300)
     def test_overloaded_cpus_are_no_loss_of_quorum(self):
         first = self.start_servers()[0]
-        for _ in range(12 * os.cpu_count()):
-            # The scheduler may share the CPUs among sessions.
-            loop = self.enterContext(subprocess.Popen(["sh", "-c", "while :; do :; done"], start_new_session=True))
-            self.addCleanup(loop.kill)
+        # The scheduler may share the CPUs among sessions.
+        self.start_busy_loops(start_new_session=True)
         found = [finding for _ in range(100) for finding in self.status(first)["findings"]]
         print(f"{len(found)} findings in 100 calls: {sorted({each['id'] for each in found})}")
         self.assertEqual([each for each in found if each["id"] == "NoQuorum"], [])
