@@ -31,15 +31,16 @@ struct KubeconfigFile {
   func merge(_ addition: Kubeconfig) throws -> String {
     let target = try targetPath()
     let exists = Files.exists(target)
-    let mode = exists ? try Files.status(target).mode & 0o777 : 0o600
+    // The file gets the administrator's key, so only its owner may read it.
+    let isShared = try exists && Files.status(target).mode & 0o077 != 0
     let before = try read()
     var merged = before.config
     let name = merged.availableName(for: addition)
     merged.merge(addition.renamed(to: name))
-    if merged.encoded != before.text {
+    if merged.encoded != before.text || isShared {
       try CommandError.withContext("cannot write \(target)", advice: "omit --merge-kubeconfig") {
         if !exists { try Files.makeDirectories(Files.directory(of: target)) }
-        try Files.replace(target, with: merged.encoded, mode: mode)
+        try Files.replace(target, with: merged.encoded, mode: 0o600)
       }
     }
     return "added context \(name) to \(path) and set it as the current context"

@@ -23,7 +23,7 @@ extension Conformance {
       _ = try await runKubectl(
         "config", "set-context", "other", "--cluster=other", "--user=me", "--namespace=x")
       _ = try await runKubectl("config", "use-context", "other")
-      try Files.setMode(file, 0o640)
+      try Files.setMode(file, 0o644)
       try await UpCluster.with { keelson, _ in
         keelson.with([], environment: ["KUBECONFIG=\(file)"])
       } _: { cluster in
@@ -36,7 +36,7 @@ extension Conformance {
         )
         let other = ##"jsonpath={.contexts[?(@.name=="other")].context.namespace}"##
         #expect(try await runKubectl("config", "view", "-o", other) == "x")
-        #expect(try Files.status(file).mode & 0o777 == 0o640)
+        #expect(try Files.status(file).mode & 0o777 == 0o600)
         _ = try await runKubectl("config", "set-context", "--current", "--namespace=shop")
         try await cluster.expectSuccess(up)
         #expect(
