@@ -18,6 +18,8 @@ ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 PRIVATE_VAR = (
     "mount -t tmpfs -o mode=755 log /var/log",
     "mkdir -p /run/var-lib/upper /run/var-lib/work",
+    # A whiteout hides the host's own cluster.
+    "mknod /run/var-lib/upper/keelson c 0 0",
     "mount -t overlay -o lowerdir=/var/lib,upperdir=/run/var-lib/upper,workdir=/run/var-lib/work lib /var/lib")
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -43,6 +45,17 @@ def be_init(body):
         resolver.write_text("nameserver 127.0.0.1\n")
     on_ending(interrupt)
     return in_child(body)
+
+
+def hide_clusters():
+    """Keeps the clusters of this host and user from being selected by the commands that tests run."""
+    for name in "KUBECONFIG", "KEELSON_DIR", "KEELSON_ENDPOINTS", "ETCDCTL_ENDPOINTS":
+        os.environ.pop(name, None)
+    if paths := [path for path in (Path("/var/lib/keelson"), Path.home() / ".kube") if path.is_dir()]:
+        unshare(CLONE_NEWNS)
+        output("mount --make-rslave /")
+        for path in paths:
+            subprocess.run(["mount", "-t", "tmpfs", "empty", path], check=True)
 
 
 def interrupt(*_):
