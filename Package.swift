@@ -275,8 +275,8 @@ let table = [
       "Base", "Linux", "JSON", "HTTP", "Cryptography", "EventLoop", "Transport", "EtcdAPI",
       "StoreClient",
       "StoreCommands", "Objects", "Schemas", "NetworkModel", "KubeClientCore", "KubeClient",
-      "ReconcilerKit", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore",
-      "NodeNetwork", "NodeAgentCore", "NodeAgent",
+      "ReconcilerKit", "Registry", "Reconcilers", "ReconcilerRuntimeCore",
+      "NodeNetwork", "NodeAgentCore", "NodeAgent", "ClusterCore",
     ]),
   Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "EtcdAPI", "ImageStoreCore"]),
   Row(
@@ -287,7 +287,7 @@ let table = [
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime",
       "APIServerCore", "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent",
       "ImageStoreCore", "MonitoringCore", "Monitoring", "Mesos", "Dashboard", "CommandKit",
-      "ClusterCore", "ClusterHistory", "ACME", "KubeClientCore", "Schemas",
+      "ClusterCore", "ClusterHistory", "ACME", "KubeClientCore", "Schemas", "HTTP",
     ]),
   Row(
     "Cluster", "Cluster", .shell,
@@ -298,7 +298,7 @@ let table = [
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
-      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore", "StoreCommands",
+      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore",
     ], excluded: ["Units"], plugins: ["EmbedPlugin"]),
 
   Row(
@@ -325,7 +325,7 @@ let table = [
       "StoreServer",
       "StoreClientCore", "StoreClient", "StoreCommands", "Objects", "Schemas", "NetworkModel",
       "PodHistory", "KubeClientCore", "KubeClient", "ReconcilerKit", "Registry", "Reconcilers",
-      "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
+      "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
       "KeelsonReconciler", "KVStore", "ControllerRuntime", "ClusterHistory",

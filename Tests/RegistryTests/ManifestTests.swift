@@ -294,6 +294,29 @@ private func deployment(
     #expect(problems.map(\.description) == ["web.yaml:10:1: namespaces \"nowhere\" not found"])
   }
 
+  @Test func `a predicted failure counts only if the dry run supports the prediction`() throws {
+    let view = try Cluster().view
+    // The view lacks the class, as it does for a user who may not read classes.
+    let pod = read(
+      "{apiVersion: v1, kind: Pod, metadata: {name: a}, "
+        + "spec: {priorityClassName: high, containers: [{name: a, image: a}]}}"
+    ).manifests
+    func count(_ dryRun: DryRunResult, isViewComplete: Bool) -> Int {
+      applying.predictProblems(
+        of: pod, in: view, context: context(), dryRuns: [dryRun], isViewComplete: isViewComplete
+      ).count
+    }
+    let same = WriteRejection.forbidden(
+      .pod, name: "a", reason: "no PriorityClass with name high was found")
+    let other = WriteRejection.notFound(.namespace, name: "default")
+    #expect(count(.accepted, isViewComplete: true) == 0)
+    #expect(count(.undecided(nil), isViewComplete: false) == 0)
+    #expect(count(.undecided(other), isViewComplete: false) == 0)
+    #expect(count(.undecided(same), isViewComplete: false) == 1)
+    #expect(count(.undecided(other), isViewComplete: true) == 1)
+    #expect(count(.rejected(other), isViewComplete: false) == 1)
+  }
+
   @Test func `applying reads the objects and their namespaces, and creates missing system ones`()
     throws
   {

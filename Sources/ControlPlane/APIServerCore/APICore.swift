@@ -28,10 +28,20 @@ public struct APICore: Core, Sendable {
     public var settings: APISettings
     /// The limits of the change history that is retained for watches.
     var cacheLimits = WatchCache.Limits()
+    /// Whether the server checks extension APIs, and writes the results to their APIServices.
+    var checksExtensionAPIs = true
 
     public init(entropy: UInt64, settings: APISettings = APISettings()) {
       self.entropy = entropy
       self.settings = settings
+    }
+
+    /// The configuration of a server that writes only on request, and loads no past changes.
+    public static func forOneCommand(entropy: UInt64) -> Self {
+      var configuration = Self(entropy: entropy)
+      configuration.checksExtensionAPIs = false
+      configuration.cacheLimits.pastRevisions = 0
+      return configuration
     }
   }
 
@@ -437,7 +447,7 @@ public struct APICore: Core, Sendable {
     }
     access.apply(update.changes)
     flows.apply(update.changes, in: cache.view)
-    updateExtensionAPIs(update.changes)
+    if configuration.checksExtensionAPIs { updateExtensionAPIs(update.changes) }
     emit(watchDispatcher.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     for id in waiting.filter({ $0.value <= cache.revision }).keys.sorted() {

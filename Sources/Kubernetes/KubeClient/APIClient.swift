@@ -15,8 +15,8 @@ public struct APIClient: Sendable {
   public let loop: EventLoop
   /// Replaces the default User-Agent, except in watches.
   public var userAgent: String?
-  /// Called before each request that may change an object.
-  public var beforeWrite: (@Sendable () -> Void)?
+  /// If set, each request that may change an object or run a command fails with it, unsent.
+  public var writeRefusal: APIFailure?
   /// Receives the method and path of each request, watch and log stream.
   public var requestLog: (@Sendable (String) -> Void)?
 
@@ -42,7 +42,7 @@ public struct APIClient: Sendable {
     _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
-    if let beforeWrite, method != "GET", Self.isObjectWrite(path) { beforeWrite() }
+    if let writeRefusal, method != "GET", Self.isObjectWrite(path) { throw writeRefusal }
     requestLog?("\(method.text) \(path)")
     let fields = route.headerFields(contentType: contentType, userAgent: userAgent)
     let request = HTTPClient.Request(method, path, fields: fields, body: body)

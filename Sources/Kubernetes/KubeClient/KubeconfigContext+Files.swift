@@ -3,17 +3,18 @@ public import KubeClientCore
 import Linux
 
 extension KubeconfigContext {
-  /// Reads the named context, or the current one. Of several files, missing ones are skipped, as in
-  /// kubectl.
+  /// Reads the named context, or the current one.
   public init(_ name: String?, paths: [String]) throws(APIFailure) {
-    do {
-      let existing = paths.filter(Files.exists)
-      let files = try (existing.isEmpty ? paths : existing).map {
-        File(text: try Files.read($0), directory: Files.directory(of: $0))
-      }
-      try self.init(name, in: files)
-    } catch {
+    do { try self.init(name, in: Self.read(paths)) } catch {
       throw APIFailure("cannot use kubeconfig \(paths.joined(separator: ":")): \(error)")
+    }
+  }
+
+  /// Of several files, missing ones are skipped, as in kubectl.
+  public static func read(_ paths: [String]) throws -> [File] {
+    let existing = paths.filter(Files.exists)
+    return try (existing.isEmpty ? paths : existing).map {
+      File(text: try Files.read($0), directory: Files.directory(of: $0))
     }
   }
 }

@@ -34,6 +34,10 @@ public final class RemoteCommandSession: ChannelDelegate {
   /// `completion` is called once.
   public init(_ path: String, client: APIClient, completion: @escaping (Outcome) -> Void) {
     self.completion = completion
+    if let refusal = client.writeRefusal {
+      client.loop.schedule(after: .zero) { [self] in finish(.failure(refusal)) }
+      return
+    }
     let upgrade: HeaderFields = [
       "connection": "Upgrade", "upgrade": "websocket", "sec-websocket-version": "13",
       "sec-websocket-key": Bytes(Base64.encode(SecureRandom.bytes(16))),

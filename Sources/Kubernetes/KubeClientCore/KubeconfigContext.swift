@@ -27,16 +27,8 @@ public struct KubeconfigContext: Equatable, Sendable {
   ///
   /// Throws if an entry is missing or uses a connection method that only kubectl supports.
   public init(_ name: String?, in files: [File]) throws(APIFailure) {
-    let configs: [Entry]
-    do {
-      configs = try files.map {
-        (try YAMLDocument.documents(in: $0.text).first?.value ?? .null, $0.directory)
-      }
-    } catch {
-      throw APIFailure("invalid YAML: \(error)")
-    }
-    let current = configs.compactMap { $0.json["current-context"]?.string }.first { !$0.isEmpty }
-    guard let name = name ?? current else {
+    let configs = try Self.parse(files)
+    guard let name = name ?? Self.currentName(in: configs) else {
       throw APIFailure("current-context is not set; select a context with --context")
     }
     let context = try Self.findEntry("context", name, in: configs).json
@@ -58,11 +50,46 @@ public struct KubeconfigContext: Equatable, Sendable {
     }
   }
 
-  public func hasSameCluster(as other: KubeconfigContext) -> Bool {
-    server == other.server || authority != nil && authority == other.authority
+  /// Creates the context of a user whose certificate and key are in one place.
+  public init(server: URL, authority: PEMSource, credentials: PEMSource) {
+    self.server = server
+    serverName = server.host
+    namespace = "default"
+    self.authority = authority
+    certificate = credentials
+    key = credentials
+    token = nil
+  }
+
+  /// Returns the cluster of the context `name` or of the current one, without reading its user. Nil
+  /// if there is no such context.
+  public static func cluster(of name: String?, in files: [File]) throws(APIFailure) -> (
+    name: String, authority: PEMSource?
+  )? {
+    let configs = try parse(files)
+    guard let name = name ?? currentName(in: configs),
+      let context = try? findEntry("context", name, in: configs).json
+    else { return nil }
+    let clusterName = context["cluster"]?.string ?? ""
+    let (cluster, directory) = try findEntry("cluster", clusterName, in: configs)
+    return (clusterName, try pemSource("certificate-authority", in: cluster, directory: directory))
   }
 
   private typealias Entry = (json: JSONValue, directory: String)
+
+  private static func parse(_ files: [File]) throws(APIFailure) -> [Entry] {
+    do {
+      return try files.map {
+        (try YAMLDocument.documents(in: $0.text).first?.value ?? .null, $0.directory)
+      }
+    } catch {
+      throw APIFailure("invalid YAML: \(error)")
+    }
+  }
+
+  private static func currentName(in configs: [Entry]) -> String? {
+    configs.compactMap { $0.json["current-context"]?.string }.first { !$0.isEmpty }
+  }
 
   private static func findEntry(_ kind: String, _ name: String, in configs: [Entry])
     throws(APIFailure) -> Entry

@@ -55,11 +55,7 @@ public struct ClientConfiguration: Hashable, Sendable {
       trustedCAs: values.nonEmptyText("cacert"), certificate: values.nonEmptyText("cert"),
       key: values.nonEmptyText("key"),
       skipsVerification: values.boolean("insecure-skip-tls-verify"))
-    options = StoreClientOptions(
-      requestTimeout: values.duration("command-timeout"),
-      dialTimeout: values.duration("dial-timeout"),
-      keepaliveTime: values.duration("keepalive-time"),
-      keepaliveTimeout: values.duration("keepalive-timeout"))
+    options = StoreClientOptions(values)
     let usesTLS = endpoints.contains { $0.hasPrefix("https://") }
     let hasCertificates = ["cacert", "cert", "key"].contains { values.nonEmptyText($0) != nil }
     var file: ClientConfigurationFile?
@@ -75,6 +71,13 @@ public struct ClientConfiguration: Hashable, Sendable {
       credentials.key = stored.key
     }
     try validate(allowsPlaintext: values.boolean("insecure-transport"))
+  }
+
+  /// Creates the configuration of a store's administrator. The flags set only the timeouts.
+  public init(_ file: ClientConfigurationFile, options values: FlagValues) {
+    endpoints = file.endpoints
+    credentials = file.credentials()
+    options = StoreClientOptions(values)
   }
 
   func withOnly(endpoint: String) -> ClientConfiguration {
@@ -93,5 +96,15 @@ public struct ClientConfiguration: Hashable, Sendable {
       throw CommandFailure(
         .badArguments, "\(plain) does not use TLS, but --insecure-transport=false is set")
     }
+  }
+}
+
+extension StoreClientOptions {
+  fileprivate init(_ values: FlagValues) {
+    self.init(
+      requestTimeout: values.duration("command-timeout"),
+      dialTimeout: values.duration("dial-timeout"),
+      keepaliveTime: values.duration("keepalive-time"),
+      keepaliveTimeout: values.duration("keepalive-timeout"))
   }
 }

@@ -69,23 +69,6 @@ public struct LocalStoreFinder: Hashable, Sendable {
       + "'keelson store up' first, and then start this command again."
   }
 
-  /// Returns whether the server that a client without `client.json` would use accepts plaintext.
-  public static func servesPlaintext(on host: HostEnvironment) -> Bool {
-    let ports = memberPorts + (host.hasChosenDirectory ? [] : [serverPort])
-    guard let port = ports.first(where: { host.isListening?($0) == true }) else { return false }
-    do {
-      let socket = try Socket.connect(to: SocketAddress(.loopbackV4, port: port))
-      wait(startupTimeMax, for: socket.rawValue, .writable)
-      _ = try socket.descriptor.writeSome(Bytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))
-      wait(startupTimeMax, for: socket.rawValue, .readable)
-      // A plaintext server starts with a SETTINGS frame, which has type 4 (RFC 9113, section 3.4).
-      return try socket.descriptor.read(4).array.dropFirst(3) == [4]
-    } catch {
-      // Count a timeout as plaintext, so that a slow store does not send a command to another one.
-      return error == .wouldBlock
-    }
-  }
-
   private static func firstListeningPort(within timeout: Duration, _ isListening: (UInt16) -> Bool)
     -> UInt16?
   {

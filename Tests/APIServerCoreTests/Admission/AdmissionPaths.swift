@@ -155,7 +155,9 @@ struct AdmissionCluster {
     let application = ManifestApplyPlanner(registry: registry)
     let read = view(
       of: ManifestApplyPlanner.keysToRead(of: reader.manifests),
-      below: application.admissionKeyPrefixes(of: reader.manifests))
+      below: application.admissionScopes(of: reader.manifests).map {
+        KeyCollection.objects($0.kind).prefix
+      })
     do throws(ManifestFailure) {
       for manifest in reader.manifests {
         let change = try application.computeWrite(for: manifest, in: read, context: &context)

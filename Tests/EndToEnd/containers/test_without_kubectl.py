@@ -116,10 +116,11 @@ class Commands(lab.Case):
         self.assertIn(b"is not scheduled", self.keelson("logs", "large").stderr)
         self.assertIn(b"is not running (Error)", self.keelson("exec", "broken", "--", "sh", code=1).stderr)
 
-    def test_get_notes_that_it_ignores_another_kubeconfig(self):
+    def test_get_does_not_ignore_an_unusable_kubeconfig(self):
         self.assertNotIn(b"KUBECONFIG", self.keelson("get", "pods").stderr)
-        done = lab.run("keelson", "get", "pods", env=self.cluster.environment | {"KUBECONFIG": "/dev/null"})
-        self.assertIn("ignores $KUBECONFIG", done.stderr)
+        done = lab.run("keelson", "get", "pods", env=self.cluster.environment | {"KUBECONFIG": "/dev/null"}, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, f"cannot use kubeconfig /dev/null.*--dir {self.cluster.folder}")
 
     def test_an_automatic_rollback_is_not_a_success(self):
         settings = {"annotations": {"keelson.dev/revert-on-failure": "true"}, "replicas": 1}

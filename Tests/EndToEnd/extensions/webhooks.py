@@ -245,7 +245,8 @@ def the_commands_of_keelson_are_seen():
                   hook(at("/deny"), rules=rules("configmaps", operations=["DELETE"]))):
         first, second = [keelson("apply", "-f", "-", manifest=manifest) for _ in range(2)]
         assert (first.stdout, first.stderr) == ("configmap/applied created\n", "Warning: mind\n"), first
-        assert second.stdout == "configmap/applied unchanged\n" and len(server.calls) == 1, second
+        assert second.stdout == "configmap/applied unchanged\n", second
+        assert [call["request"]["dryRun"] for call in server.calls] == [True, False], server.calls
         assert cluster.get(f"{MAPS}/applied")["data"] == {"for": "applied"}
         refused = keelson("delete", "configmap", "applied")
         assert refused.returncode == 1 and "denied the request: not today" in refused.stderr, refused

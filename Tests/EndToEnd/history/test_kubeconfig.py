@@ -1,9 +1,7 @@
-"""The object commands through the API: for the editor of one namespace, and beside another cluster."""
+"""The object commands through the API: for the editor of one namespace."""
 
 import itertools
 import json
-import os
-import pty
 import subprocess
 import tempfile
 from pathlib import Path
@@ -83,6 +81,15 @@ class Editor(UserCase):
             self.assertRegex(self.remote("apply", objects=[*first, rejected], code=1), rf"standard input:1:\d+: .*{reason}")
             self.assertIsNone(self.data("first"))
 
+    def test_nothing_is_written_if_the_objects_together_exceed_a_quota(self):
+        self.create(manifest("ResourceQuota", "few", spec={"hard": {"secrets": "2"}}))
+        lab.until(lambda: self.get("few", "resourcequotas").get("status", {}).get("used"), "the quota's usage")
+        secrets = [manifest("Secret", name) for name in "abc"]
+        for others in [], [manifest("ServiceAccount", "new")]:
+            self.assertIn('"c" is forbidden: exceeded quota', self.remote("apply", objects=others + secrets, code=1))
+            self.assertEqual(self.get("", "secrets")["items"], [])
+        self.assertEqual(self.remote("apply", objects=secrets[:2]).count("created"), 2)
+
     def test_an_empty_name_deletes_nothing(self):
         self.create(manifest("ConfigMap", "kept", data={"a": "1"}))
         for name in "", ".", "..", "?", "kept?x":
@@ -155,7 +162,7 @@ class Editor(UserCase):
     def test_an_administrator_gets_the_same_plan_as_from_the_store(self):
         self.cluster.keelson("apply", "-n", self.namespace, "--wait", "-f", "-", input=listed(workload("web", 2), service("web")))
         changed = listed(workload("web", 1), service("web", 81), claim("new"))
-        self.assertEqual(*(self.json("plan", "-f", "-", *flags, input=changed) for flags in ((), ("--dir", self.cluster.folder))))
+        self.assertEqual(*(self.json("plan", "-f", "-", *flags, input=changed) for flags in ((), ("--kubeconfig", f"{self.cluster.folder}/kubeconfig"))))
 
 
 class Selection(UserCase):
@@ -172,31 +179,13 @@ class Selection(UserCase):
         files = ":".join(str(directory / name) for name in ("missing", "first", "second"))
         self.assertIn("mine", self.remote("get", "cm", kubeconfig=files))
 
-    def at_terminal(self, reply, environment, *arguments):
-        ours, theirs = pty.openpty()
-        self.addCleanup(os.close, ours)
-        self.addCleanup(os.close, theirs)
-        os.write(ours, reply)
-        return lab.run(lab.KEELSON, *arguments, "-n", self.namespace, stdin=theirs, env=environment, check=False)
-
-    def test_a_write_asks_if_the_local_cluster_and_kubeconfig_differ(self):
-        config = json.loads(self.kubectl("config", "view", "--raw", "-o", "json").stdout)
-        for entry in config["clusters"]:
-            entry["cluster"] = {"server": "https://127.0.0.1:1"}
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (directory / "kubeconfig").write_text(json.dumps(config))
-        elsewhere = self.cluster.environment | {"KUBECONFIG": str(directory / "kubeconfig")}
-        for name in "asked", "scripted", "same":
-            self.create(manifest("ConfigMap", name, data={"a": "1"}))
-        self.assertNotIn("Continue?", self.at_terminal(b"", elsewhere, "get", "cm").stderr)
-        refused = self.at_terminal(b"n\n", elsewhere, "delete", "cm/asked")
-        self.assertRegex(refused.stderr, f"(?s)changes the cluster in {self.cluster.folder}, not 127.0.0.1:1.*Canceled")
-        self.assertEqual((refused.returncode, self.data("asked")), (1, {"a": "1"}))
-        self.assertEqual(self.at_terminal(b"y\n", elsewhere, "delete", "cm/asked").returncode, 0)
-        self.assertIn("Note: this command changes", lab.run(lab.KEELSON, "delete", "cm/scripted", "-n", self.namespace, env=elsewhere).stderr)
-        self.assertEqual(self.at_terminal(b"", self.cluster.environment | {"KUBECONFIG": self.editor}, "delete", "cm/same").returncode, 0)
-        self.assertEqual([self.data(name) for name in ("asked", "scripted", "same")], [None] * 3)
-        # Here `undo` reaches this cluster through KUBECONFIG, and the directory holds the other one.
-        refused = self.at_terminal(b"y\nn\n", self.cluster.environment | {"KEELSON_DIR": str(directory)}, "undo", "configmap/asked")
-        self.assertIn(f"$KUBECONFIG, not the cluster in {directory}", refused.stderr)
-        self.assertIsNone(self.data("asked"))
+    def test_no_command_runs_in_a_pod_if_the_local_cluster_and_kubeconfig_differ(self):
+        self.create(lab.pod("web"))
+        self.wait("web")
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        Path(directory, "client.json").write_text(json.dumps({"endpoints": ["127.0.0.1:1"]}))
+        environment = {"KUBECONFIG": self.editor, "KEELSON_DIR": directory}
+        refused = lab.run(lab.KEELSON, "exec", "web", "--", "echo", "ran", env=environment, check=False)
+        self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+        self.assertIn(f"because the cluster of $KUBECONFIG is not the cluster in {directory}", refused.stderr)
+        self.assertEqual(self.remote("exec", "web", "--", "echo", "ran"), "ran\n")

@@ -22,7 +22,7 @@ class Reading(Case):
         blamed = {each["path"]: (each["user"], each["client"]) for each in self.json("blame", "cm/writers")["items"]}
         kubectl = "kubectl/" + json.loads(self.kubectl("version", "-ojson").stdout)["clientVersion"]["gitVersion"]
         self.assertEqual(blamed, {
-            "data.a": ("root", "keelson"), "data.b": (alice, kubectl),
+            "data.a": ("kubernetes-admin", "keelson"), "data.b": (alice, kubectl),
             "data.c": (alice, f"{kubectl} (impersonated by kubernetes-admin)"), "data.d": ("root", "")})
         self.assertEqual(len(self.json("history", "cm/writers", "--user", alice)["items"]), 2)
 

@@ -276,7 +276,7 @@ class Sidecars(unittest.TestCase):
         self.user.store("down", "--purge")
         for command in ["scheduler"], ["reconcile", "--desired=/d/", "--actual=/a/", "--", "cat"]:
             sidecar = self.user.start(*command)
-            until(lambda sidecar=sidecar: "Run 'keelson store up' first" in sidecar.log(), "the warning")
+            until(lambda sidecar=sidecar: "run 'keelson store up' first" in sidecar.log().lower(), "the advice")
 
     def test_copies_of_one_reconciler_elect_a_leader_and_others_act_too(self):
         user = self.user

@@ -84,6 +84,7 @@ extension Command {
       guard timeout > .zero, timeout <= .seconds(3600) else {
         throw InvalidFlagError("--timeout must be greater than 0 and at most 1h")
       }
+      try SelectedCluster(values).requireWritable()
       let host = AddOnHostFiles(
         addOn: try .named(values.operands[0]), plan: plan, directory: directory)
       try await change(try AddOnInstaller(host, timeout: timeout, loop: loop), values)

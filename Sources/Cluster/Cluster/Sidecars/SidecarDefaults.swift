@@ -3,7 +3,6 @@ public import CommandKit
 import Linux
 import NodeAgent
 import NodeAgentCore
-import StoreCommands
 
 /// The default flags of a component that the user starts beside a `keelson store up`.
 public enum SidecarDefaults {
@@ -33,7 +32,6 @@ public enum SidecarDefaults {
     else {
       return arguments
     }
-    if let notice = LocalStoreFinder.missingStoreWarning(on: .process) { printError(notice) }
     guard let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
       let store = try? ClusterPlan.read(directory), store.isStoreOnly
     else { return arguments }

@@ -521,9 +521,8 @@ struct ClusterStarter {
 
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
     let client = try StoreClientFactory(plan: plan, directory: directory, loop: loop).client()
-    let application = ManifestApplier(access: DirectObjectClient(client: client))
     for name in ManifestApplyPlanner.systemNamespaces {
-      try await application.create(namespace: name)
+      try await DirectObjectClient(client: client).createNamespace(name)
     }
     await client.close()
     steps.printStep("namespaces", ManifestApplyPlanner.systemNamespaces.joined(separator: ", "))

@@ -31,12 +31,6 @@ struct StoreClientFactory {
 }
 
 extension ClusterPlan {
-  /// On a worker node, which can read only a part of the store, the names of the control plane
-  /// hosts. Nil on other hosts.
-  public var controlPlaneHostsOfWorker: [String]? {
-    roles.isServer ? nil : otherServers(with: .controlPlane).map(\.name)
-  }
-
   fileprivate func storeAccess(
     in directory: ClusterDirectory
   ) -> (endpoints: [String], credentials: StoreCredentials) {

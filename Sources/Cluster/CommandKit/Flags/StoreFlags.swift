@@ -1,8 +1,9 @@
 public import Base
 public import EventLoop
+import Linux
 public import NodeNetwork
 public import StoreClient
-import StoreCommands
+public import StoreCommands
 
 /// The flags with which a component connects to the store. They have etcdctl's names.
 extension FlagSet {
@@ -28,30 +29,23 @@ extension FlagSet {
 
 extension FlagValues {
   /// Returns the store endpoints and credentials from the flags. If the flags specify none, uses
-  /// the store on this host, with the certificate for `role` if there is one.
-  public func storeConnection(role: String? = nil) throws(InvalidFlagError) -> (
-    endpoints: [String], credentials: StoreCredentials, notice: String?
+  /// the store in the cluster directory, with the certificate for `role` if there is one.
+  public func storeConnection(role: String? = nil) throws -> (
+    endpoints: [String], credentials: StoreCredentials
   ) {
     let flagEndpoints = listValue("endpoints")
     let credentials = StoreCredentials(
       trustedCAs: nonEmptyText("cacert"), certificate: nonEmptyText("cert"),
       key: nonEmptyText("key"))
     guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {
-      return (
-        flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials, nil
-      )
+      return (flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials)
     }
-    do {
-      let store = try LocalStoreFinder(on: .process)
-      return (store.endpoints, store.file?.credentials(role: role) ?? credentials, store.notice)
-    } catch {
-      throw InvalidFlagError(error.message)
-    }
+    let file = try ClusterDirectory(ClusterDirectory.defaultPath).storeClientFile()
+    return (file.endpoints, file.credentials(role: role))
   }
 
   public func storeClient(loop: EventLoop, role: String? = nil) throws -> StoreClient {
-    let (endpoints, credentials, notice) = try storeConnection(role: role)
-    if let notice { printError(notice) }
+    let (endpoints, credentials) = try storeConnection(role: role)
     // The minimum is 100 ms, because shorter keepalive times would keep the event loop busy.
     func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
@@ -65,5 +59,21 @@ extension FlagValues {
   public func networkRecordOrigin(loop: EventLoop) throws -> NetworkRecordSource.Origin {
     if isGiven("table") { return .file(text("table")) }
     return .store(try storeClient(loop: loop))
+  }
+}
+
+extension ClusterDirectory {
+  /// Reads the endpoints and credentials of the directory's store.
+  public func storeClientFile() throws -> ClientConfigurationFile {
+    guard Files.exists(clientFile) else {
+      throw CommandError(
+        "there is no store in \(path)", advice: "run 'keelson store up' first, or pass --endpoints")
+    }
+    let text = try CommandError.withContext("cannot read \(clientFile)") {
+      try Files.read(clientFile)
+    }
+    do { return try ClientConfigurationFile(parsing: text, path: clientFile) } catch {
+      throw CommandError(error.message, advice: error.hint ?? "")
+    }
   }
 }

@@ -14,7 +14,8 @@ extension DirectObjectClient {
   public func explainStatus(
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
   ) async throws -> StatusExplanation {
-    var view = object.meta.isBeingDeleted ? try await readCRDs() : ClusterView()
+    var view = ClusterView(
+      object.meta.isBeingDeleted ? try await list(.customResourceDefinition, in: nil).objects : [])
     for (kind, namespace) in ObjectStatusExplainer.requiredCollections(
       for: object, types: view.types)
     {

@@ -8,17 +8,14 @@ import ReconcilerRuntimeCore
 public import Registry
 public import StoreClient
 
-/// Direct access to API objects in the store, for administrator commands. It validates writes with
-/// the same registry as the API server, which it calls only for writes that need a webhook.
+/// Direct access to API objects in the store, for the commands that manage hosts and for diagnosis.
+/// It validates writes with the same registry as the API server.
 public struct DirectObjectClient: Sendable {
   public let client: StoreClient
   public let registry = ObjectRegistry(writer: "keelson")
-  /// Sends writes that need an admission webhook to an API server.
-  public let admission: (any AdmissionClient)?
 
-  public init(client: StoreClient, admission: (any AdmissionClient)? = nil) {
+  public init(client: StoreClient) {
     self.client = client
-    self.admission = admission
   }
 
   /// The maximum number of keys that one Txn reads. etcd allows 128 operations.
@@ -48,27 +45,6 @@ public struct DirectObjectClient: Sendable {
       }
     }
     return view
-  }
-
-  /// Like `readView(of:below:)`, but also reads the params of the admission policies among those
-  /// objects; see `makePlanContext(for:)`.
-  public func readViewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
-    -> ClusterView
-  {
-    var kinds: Set<Kind> = []
-    while true {
-      let params = kinds.sorted().map { KeyCollection.objects($0).prefix }
-      let view = try await readView(of: keys, below: prefixes + params)
-      if view.paramKinds.isSubset(of: kinds) { return view }
-      kinds.formUnion(view.paramKinds)
-    }
-  }
-
-  /// Returns the context for a write that is based on the result of `readViewWithParams`.
-  public static func makePlanContext(for view: ClusterView) -> PlanContext {
-    var context = makePlanContext()
-    context.admission.cachedKinds = view.paramKinds
-    return context
   }
 
   /// Returns the keys that exist, each as an empty object.
@@ -142,33 +118,6 @@ public struct DirectObjectClient: Sendable {
     }
   }
 
-  /// Watches for changes after the revision that `list` returned.
-  public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
-    let prefix = Self.keyPrefix(of: kind, in: namespace)
-    var request = WatchCreateRequest(
-      key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix), startRevision: revision + 1,
-      prevKv: true)
-    // Progress notifications let an idle watch survive compactions and member failures.
-    request.progressNotify = true
-    return client.watch(request)
-  }
-
-  /// Returns the Txn that an API server admits for the writes, or nil if they are outdated.
-  public func admittedTransaction(_ step: DelegatedAdmissionRequest) async throws
-    -> ObjectTransaction?
-  {
-    guard let admission else {
-      throw ObjectCommandError(
-        "error: an admission webhook or policy must check this change, but this command "
-          + "bypasses the API server; use --kubeconfig")
-    }
-    switch try await admission.admit(step) {
-    case .admitted(let transaction): return transaction
-    case .outdated: return nil
-    case .rejected(let rejection): throw rejection
-    }
-  }
-
   /// Returns false if a comparison fails. No Event lease is needed, because administrator commands
   /// record no Events.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
@@ -184,21 +133,11 @@ public struct DirectObjectClient: Sendable {
     return try await commit(registry.transaction(for: step, in: view, context: &context))
   }
 
-  /// Deletes the key if it cannot be decoded. Returns whether it did.
-  public func deleteIfUnreadable(_ key: ObjectKey) async throws -> Bool {
-    let stored = StoreKey.object(key)
-    guard let kv = try await client.range(RangeRequest(key: stored.bytes)).kvs.first else {
-      return false
-    }
-    do throws(UndecodableObjectError) {
-      _ = try StoredObject(decoding: kv)
-      return false
-    } catch {
-      return try await commit(
-        ObjectTransaction(
-          compares: [.init(key: kv.key, modRevision: kv.modRevision)],
-          writes: [.delete(key: stored)]))
-    }
+  /// Creates a namespace if it does not exist.
+  public func createNamespace(_ name: String) async throws {
+    guard try await object(ObjectKey(.namespace, name: name)) == nil else { return }
+    // A conflict means that another client has created it.
+    _ = try await commit(ManifestApplyPlanner.createNamespaceStep(name), in: ClusterView())
   }
 
   public static func decodeObject(_ kv: KeyValue) throws -> StoredObject {
@@ -208,7 +147,7 @@ public struct DirectObjectClient: Sendable {
   }
 
   /// Returns nil, after printing a warning, if the value cannot be decoded.
-  public static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
+  private static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
     do throws(UndecodableObjectError) { return try StoredObject(decoding: kv) } catch {
       printError("Warning: " + decodingErrorMessage(about: kv, error))
       return nil
@@ -240,20 +179,5 @@ public struct ObjectCommandError: Error, CustomStringConvertible {
     self.message = message
   }
 
-  public static func conflict(_ key: ObjectKey) -> ObjectCommandError {
-    ObjectCommandError(
-      "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" keeps being "
-        + "modified by other clients; try again")
-  }
-
   public var description: String { message }
-}
-
-/// A client that sends a write to an API server for admission.
-public protocol AdmissionClient: Sendable {
-  /// The directory of the cluster that the command uses, if it is known.
-  var directory: String? { get }
-
-  func admit(_ step: DelegatedAdmissionRequest) async throws
-    -> DelegatedAdmissionRequest.AdmissionOutcome
 }

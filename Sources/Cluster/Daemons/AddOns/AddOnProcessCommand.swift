@@ -22,6 +22,7 @@ public func runAddOnProcess(
     try loop.respondToLivenessProbes()
     Signal.pipe.ignore()
     let logger = Logger(name, minimum: try values.logLevel())
+    try SelectedCluster(values).requireWritable()
     let worker = try start(values.apiClient(loop: loop), loop, logger)
     withExtendedLifetime(worker) { loop.run() }
   }

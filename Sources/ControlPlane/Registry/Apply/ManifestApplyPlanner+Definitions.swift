@@ -15,21 +15,16 @@ extension ManifestApplyPlanner {
       .types
   }
 
-  /// Returns the Txn that accepts a CRD's names, as an API server does after writing one. Nil if
-  /// there is nothing to accept.
-  public static func crdEstablishmentTransaction(
-    of name: String, in view: ClusterView, _ context: PlanContext
-  ) -> ObjectTransaction? {
-    var context = context
-    // No API server is available to call webhooks, and the status depends only on the spec.
-    context.admission.isExempt = true
-    return CRDLifecycle.statusTransaction(of: name, in: view, ObjectRegistry(writer: ""), &context)
-  }
-
+  /// Accepts a CRD's names, as an API server does after writing one.
   static func establishCRD(
     _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
   ) {
-    guard let transaction = crdEstablishmentTransaction(of: name, in: view, context) else { return }
+    var context = context
+    // The status depends only on the spec.
+    context.admission.isExempt = true
+    let registry = ObjectRegistry(writer: "")
+    guard let transaction = CRDLifecycle.statusTransaction(of: name, in: view, registry, &context)
+    else { return }
     do throws(ClusterView.CompareFailure) { try view.apply(transaction, at: revision) } catch {
       preconditionFailure("a Txn does not fit the view that it was made from")
     }
@@ -51,11 +46,8 @@ extension ManifestApplyPlanner {
           "\(old.apiVersion) \(old.name) is not served; check the conditions of crd/\(name)"))
     }
     let versions = [custom.storageAPIVersion, stored?.json["apiVersion"]?.string].compactMap { $0 }
-    if let other = versions.first(where: custom.needsWebhook) {
-      throw .rejected(
-        .badRequest(
-          "converting \(custom.apiVersion) to \(other) requires the conversion webhook of "
-            + "crd/\(name), which only an API server can call; use kubectl for this object"))
+    guard !versions.contains(where: custom.needsWebhook) else {
+      throw .rejected(.needsAPIServer(for: "the conversion webhook of crd/\(name)"))
     }
     let resolved = Manifest(
       kind: kind, served: kind, namespace: manifest.namespace, name: manifest.name,

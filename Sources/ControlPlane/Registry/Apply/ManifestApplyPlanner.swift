@@ -1,4 +1,4 @@
-public import Base
+import Base
 import JSON
 import ObjectRules
 public import Objects
@@ -72,25 +72,23 @@ public struct ManifestApplyPlanner: Sendable {
     return keys
   }
 
-  /// Returns the distinct key prefixes that admission reads in addition to `keysToRead`.
-  public func admissionKeyPrefixes(of manifests: [Manifest]) -> [Bytes] {
+  /// Returns the collections that admission reads in addition to `keysToRead`.
+  public func admissionScopes(of manifests: [Manifest]) -> [(kind: Kind, namespace: String?)] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
-    var prefixes: [Bytes] = []
-    for collection in registry.admissionCollections + Self.kindSpecificCollections(manifests) {
-      guard case .objects(let kind) = collection, kind.isNamespaced else {
-        if collection != .objects(.namespace) { prefixes.append(collection.prefix) }
-        continue
-      }
-      prefixes += namespaces.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+    var scopes: [(kind: Kind, namespace: String?)] = []
+    for case .objects(let kind) in registry.admissionCollections
+      + Self.kindSpecificCollections(manifests) where kind != .namespace
+    {
+      scopes += kind.isNamespaced ? namespaces.map { (kind, $0) } : [(kind, nil)]
     }
-    return prefixes
+    return scopes
   }
 
   /// Returns the additional collections that admission reads for some kinds.
   private static func kindSpecificCollections(_ manifests: [Manifest]) -> [KeyCollection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [KeyCollection] = []
-    if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
+    if kinds.contains(.service) { collections.append(.objects(.serviceCIDR)) }
     if kinds.contains(.resourceClaim) { collections.append(.objects(.deviceClass)) }
     if kinds.contains(.ingress) { collections.append(.objects(IngressClasses.kind)) }
     return collections
@@ -98,7 +96,7 @@ public struct ManifestApplyPlanner: Sendable {
 
   /// Returns the default service account if a Pod needs it and its controller has not created it
   /// yet.
-  public func missingServiceAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
+  func missingServiceAccount(of manifest: Manifest, in view: ClusterView) -> ObjectKey? {
     registry.missingServiceAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
   }
 
@@ -166,19 +164,11 @@ public struct ManifestApplyPlanner: Sendable {
       ?? ObjectTransaction()
   }
 
-  /// Returns the problems of applying these manifests to `view`, in order. Nothing is written.
-  public func predictProblems(
-    of manifests: [Manifest], in view: ClusterView, context: PlanContext
-  ) -> [ManifestProblem] {
-    simulateApply(manifests, in: view, context).problems
-  }
-
-  /// Returns the cached cluster state after applying the manifests, and the problems of those that
-  /// failed.
+  /// Returns the state after applying the manifests, and the failure of each, if any.
   func simulateApply(
     _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
-  ) -> (view: ClusterView, problems: [ManifestProblem]) {
-    var problems: [ManifestProblem] = []
+  ) -> (view: ClusterView, failures: [ManifestFailure?]) {
+    var failures: [ManifestFailure?] = []
     var view = view
     var context = context
     // Start above every revision in `view`, as the store's next revisions would.
@@ -193,19 +183,19 @@ public struct ManifestApplyPlanner: Sendable {
       do throws(ManifestFailure) {
         transaction = try computeWrite(for: manifest, in: view, context: &context).transaction
       } catch {
-        problems += error.problems(of: manifest)
+        failures.append(error)
         continue
       }
+      failures.append(nil)
       revision += 1
-      do throws(ClusterView.CompareFailure) { try view.apply(transaction, at: revision) } catch {
-        preconditionFailure("a Txn does not fit the view that it was made from")
-      }
+      // A comparison can fail on a key that the API does not serve, such as an allocation.
+      try? view.apply(transaction, at: revision)
       if manifest.kind == .customResourceDefinition {
         revision += 1
         Self.establishCRD(manifest.name, in: &view, at: revision, context)
       }
     }
-    return (view, problems)
+    return (view, failures)
   }
 
   private static func makeServiceAccount(_ key: ObjectKey, at revision: Int64) -> StoredObject {

@@ -1,8 +1,14 @@
 import Base
 import CommandKit
 import EtcdAPI
+import EventLoop
 import ImageStore
 import ImageStoreCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import Objects
 import StoreClient
 import StoreCommands
 
@@ -16,13 +22,15 @@ struct ClusterCompletions: Sendable {
   private let flags: [String: String]
 
   enum Source: Sendable {
-    /// The names are the parts of the store's keys after this prefix, up to the next slash.
-    case keys(below: String)
+    case objects(Kind)
+    /// The store's keys, up to the next slash.
+    case keys
     case images
   }
 
   /// The limit on completions. Typing another letter narrows the list.
   private static let namesMax = 500
+  private static let timeout = Duration.seconds(2)
 
   init(_ source: Source, wordPrefix: String = "", typed: String, _ arguments: PartialArguments) {
     self.source = source
@@ -31,27 +39,46 @@ struct ClusterCompletions: Sendable {
     flags = arguments.values
   }
 
-  /// Returns the completed words, or none if the cluster does not respond within a second.
+  /// Returns the completed words, or none if the cluster does not respond in time.
   func fetchCompletions() -> [String] {
-    do {
-      switch source {
-      case .images: return try imageNames().filter { $0.hasPrefix(typed) }
-      case .keys(let prefix):
-        let declared = ObjectCommand.storeFlags("get", operands: "")
-        let values = try ObjectCommand.parse(declared, connection)
-        return try ObjectCommand.withStore(declared, values, isQuiet: true) { access, _ in
-          try await keySegments(below: Bytes(prefix), access.client)
-        }
-      }
-    } catch {
-      // An error message would be printed in the middle of the user's command line.
-      return []
-    }
+    // An error message would be printed in the middle of the user's command line.
+    let names = (try? readNames()) ?? []
+    // Skip names with control characters, which are unsafe for a terminal and cannot be on a line.
+    return names.filter {
+      $0.hasPrefix(typed) && $0.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
+    }.prefix(Self.namesMax).map { wordPrefix + $0 }
   }
 
-  private var connection: [String] {
-    ClientConfiguration.environmentFlags.filter { $0 != "write-out" && $0 != "hex" }
-      .compactMap { name in flags[name].map { "--\(name)=\($0)" } } + ["--command-timeout=1s"]
+  private func readNames() throws -> [String] {
+    let declared = ObjectCommand.makeFlags("get", operands: "")
+    let given = declared.flags.compactMap { flag in flags[flag.name].map { "--\(flag.name)=\($0)" }
+    }
+    let values = try ObjectCommand.parse(declared, given + ["--command-timeout=1s"])
+    switch source {
+    case .images: return try imageNames()
+    case .objects(let kind):
+      return try ObjectCommand.withClient(
+        for: SelectedCluster(values), values, probeTimeout: Self.timeout
+      ) { client, _ in
+        let path = try ObjectClient.path(kind, in: kind.isNamespaced ? client.namespace : nil)
+        for await change in client.api.watchCollection(path, metadataOnly: true, for: Self.timeout)
+        {
+          guard case .listed(let objects) = change else { break }
+          return objects.map(\.name)
+        }
+        return []
+      }
+    case .keys:
+      let store = try ClientConfiguration(values)
+      let loop = try EventLoop()
+      Signal.pipe.ignore()
+      return try loop.runBlocking {
+        try await keySegments(
+          StoreClient(
+            endpoints: store.endpoints, credentials: store.credentials, options: store.options,
+            loop: loop))
+      }
+    }
   }
 
   private func imageNames() throws -> [String] {
@@ -59,10 +86,10 @@ struct ClusterCompletions: Sendable {
     return try ImageDirectory(cluster.images).readCatalog().images.flatMap(\.tags).sorted()
   }
 
-  /// Returns the path segments that follow the key prefix. Only one key is read for each segment,
+  /// Returns the keys up to the slash after the typed text. Only one key is read for each of them,
   /// even if a million keys share it.
-  private func keySegments(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
-    let keyPrefix = prefix.array + Array(typed.utf8)
+  private func keySegments(_ client: StoreClient) async throws -> [String] {
+    let keyPrefix = Array(typed.utf8)
     var request = RangeRequest(
       key: Bytes(keyPrefix.isEmpty ? [0] : keyPrefix), rangeEnd: Bytes(keyPrefix + [0xFF]),
       limit: 1, keysOnly: true)
@@ -71,14 +98,9 @@ struct ClusterCompletions: Sendable {
       let key = try await client.range(request).kvs.first?.key.array
     {
       let slash = key.dropFirst(max(keyPrefix.count, 1)).firstIndex(of: UInt8(ascii: "/"))
-      let name = key[prefix.count..<(slash.map { $0 + 1 } ?? key.count)]
-      request.key = Bytes(prefix.array + name + [slash == nil ? 0 : 0xFF])
-      // Skip names with control characters, which are unsafe for a terminal and cannot be on a
-      // line.
-      guard let text = String(validating: name, as: UTF8.self),
-        text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
-      else { continue }
-      names.append(wordPrefix + text)
+      let name = key[..<(slash.map { $0 + 1 } ?? key.count)]
+      request.key = Bytes(Array(name) + [slash == nil ? 0 : 0xFF])
+      if let text = String(validating: name, as: UTF8.self) { names.append(text) }
     }
     return names
   }

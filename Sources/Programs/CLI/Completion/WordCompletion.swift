@@ -84,7 +84,7 @@ enum WordCompletion {
     case .composeServices(let countMax):
       return oneOf(arguments.operands.count < countMax ? arguments.composeServices : [])
     case .objects: return completeObject(typed, arguments)
-    case .storeKeys: return .cluster(ClusterCompletions(.keys(below: ""), typed: typed, arguments))
+    case .storeKeys: return .cluster(ClusterCompletions(.keys, typed: typed, arguments))
     case .images: return .cluster(ClusterCompletions(.images, typed: typed, arguments))
     }
   }
@@ -96,10 +96,9 @@ enum WordCompletion {
     if let words = choices[flag.name] { return oneOf(words, after: wordPrefix) }
     switch (flag.name, flag.kind, operands) {
     case ("namespace", _, _):
-      let namespaces = KeyCollection.objects(.namespace).prefix.text
       return .cluster(
         ClusterCompletions(
-          .keys(below: namespaces), wordPrefix: wordPrefix, typed: typed, arguments))
+          .objects(.namespace), wordPrefix: wordPrefix, typed: typed, arguments))
     case ("output", _, .objects): return oneOf(["wide", "json", "yaml", "name"], after: wordPrefix)
     case (_, .boolean, _): return oneOf(["true", "false"], after: wordPrefix)
     case (_, .integer, _), (_, .duration, _): return .candidates([])
@@ -117,10 +116,8 @@ enum WordCompletion {
       guard let kind = ResourceTable.kubernetes.resource(named: String(kind))?.kind else {
         return .candidates([])
       }
-      let namespace = kind.isNamespaced ? (arguments.values["namespace"] ?? "default") + "/" : ""
-      let prefix = KeyCollection.objects(kind).prefix.text + namespace
       return .cluster(
-        ClusterCompletions(.keys(below: prefix), wordPrefix: wordPrefix, typed: typed, arguments))
+        ClusterCompletions(.objects(kind), wordPrefix: wordPrefix, typed: typed, arguments))
     }
     if let slash = typed.firstIndex(of: "/") {
       return completeNames(

@@ -64,6 +64,7 @@ private struct DemoRunner: Sendable {
       throw CommandError(
         "no cluster found in \(directory.path)", advice: "create one with `keelson up`")
     }
+    try SelectedCluster(values).requireWritable()
     let client = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
     let nodes = try DemoNodes(await client.list("/api/v1/nodes")) {
       Files.exists(directory.nodePath($0))

@@ -25,8 +25,7 @@ struct HistoricalGetCommandRunner {
       client: try values.historyClient(loop: loop),
       parameters: ["at": try HistoryQuery.normalizedTimeArgument(point)])
     if !values.boolean("all-namespaces") {
-      query.parameters["namespace"] =
-        values.isGiven("namespace") ? values.text("namespace") : query.client.context.namespace
+      query.parameters["namespace"] = values.chosenNamespace(of: query.client)
     }
     var items: [JSONValue] = []
     for target in targets {

@@ -10,7 +10,7 @@ import Registry
 
 /// Finds the last change by a user before an object started to fail, for `keelson why`.
 struct LastChangeFinder {
-  let objects: any ObjectClient
+  let objects: ObjectClient
   let client: APIClient
 
   private static let objectsMax = 32

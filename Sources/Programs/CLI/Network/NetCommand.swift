@@ -21,7 +21,7 @@ extension Command {
   private static let netCheck = Command(
     "check", summary: "Check whether a client can connect to a Service, pod or address."
   ) {
-    var flags = ObjectCommand.storeFlags(
+    var flags = ObjectCommand.makeFlags(
       "net check",
       operands: "(POD | ADDRESS | outside) (NAME | ADDRESS | svc/NAME | pod/NAME)[:PORT]")
     flags.declare("protocol", .text, default: "TCP", help: "protocol to check: TCP, UDP or SCTP")
@@ -31,8 +31,14 @@ extension Command {
     NodeAgentClient.declareFlags(&flags)
     return flags
   } run: { flags, arguments in
-    ObjectCommand.runOnStore(flags, arguments) { values, access, loop in
-      try await NetworkCheckRunner(access: access, values: values, loop: loop).run()
+    ObjectCommand.run(flags, arguments) { values, client, loop in
+      guard let store = client.store else {
+        throw ObjectCommandError(
+          "error: this command needs the cluster's store; run it on a control plane host, with "
+            + "--dir or the administrator's kubeconfig")
+      }
+      return try await NetworkCheckRunner(client: client, access: store, values: values, loop: loop)
+        .run()
     }
   }
 }
@@ -40,6 +46,7 @@ extension Command {
 /// Runs `keelson net check`: reads the cluster's objects, sends the required probes to agents, and
 /// prints the results.
 private struct NetworkCheckRunner {
+  let client: ObjectClient
   let access: DirectObjectClient
   let values: FlagValues
   let loop: EventLoop
@@ -56,7 +63,7 @@ private struct NetworkCheckRunner {
     var snapshot = NetworkSnapshot(objects, serviceRanges: try await serviceRanges())
     snapshot.announcers = try await announcingNodes()
     let agents = NodeAgentClient(
-      values: values, directory: access.admission?.directory, nodes: objects[.node] ?? [],
+      values: values, directory: client.directory?.path, nodes: objects[.node] ?? [],
       loop: loop)
     var responses: [NetworkProbe: NetworkProbe.Response] = [:]
     while true {
@@ -117,7 +124,7 @@ private struct NetworkCheckRunner {
     }
     do {
       return try NetworkTraceRequest(
-        from: values.operands[0], to: values.operands[1], namespace: values.text("namespace"),
+        from: values.operands[0], to: values.operands[1], namespace: client.namespace,
         transport: transport, family: family)
     } catch {
       throw ObjectCommandError("error: \(error)")

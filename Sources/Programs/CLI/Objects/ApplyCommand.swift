@@ -1,18 +1,14 @@
-import APIServerCore
 import Base
 import CommandKit
-import EtcdAPI
 import JSON
 import Objects
 import ReconcilerKit
 import Registry
-import StoreClient
 
 extension Command {
   static let apply = Command("apply", summary: "Create or update objects from manifest files.") {
     var flags = ObjectCommand.makeFlags("apply", operands: "(-f FILE | -k DIR)")
     ObjectCommand.declareFileFlags(&flags)
-    APIServerAdmissionClient.declareFlags(&flags)
     flags.declareApplyModeFlags()
     flags.declare(
       "wait", .boolean, help: "wait until the objects are ready, and print their progress")
@@ -20,7 +16,7 @@ extension Command {
       "timeout", .duration, default: "5m", help: "with --wait: how long to wait; 0 means no limit")
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, client, loop in
+    ObjectCommand.run(flags, arguments, access: .write) { values, client, loop in
       let mode = try values.applyMode(of: "apply")
       guard values.boolean("wait") || !values.isGiven("timeout") else {
         throw ObjectCommandError("error: --timeout only works with --wait")
@@ -28,9 +24,9 @@ extension Command {
       let manifests = try await ManifestFiles(
         values: values, namespace: client.namespace, loop: loop
       ).readManifests(definitions: client.customResourceDefinitions).manifests
-      try await client.apply(
-        manifests, mode: mode, fieldManager: values.nonEmptyText("field-manager")
-      ) {
+      try await ManifestApplier(
+        client: client, mode: mode, fieldManager: values.nonEmptyText("field-manager")
+      ).applyManifests(manifests) {
         printOutput("\($0.served.printedName)/\($0.name) \($1.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }

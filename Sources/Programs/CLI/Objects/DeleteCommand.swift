@@ -14,7 +14,6 @@ extension Command {
     var flags = ObjectCommand.makeFlags(
       "delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
     ObjectCommand.declareFileFlags(&flags)
-    APIServerAdmissionClient.declareFlags(&flags)
     flags.declare("all", .boolean, help: "delete all objects of the kind in the namespace")
     flags.declare(
       "selector", letter: "l", .text, help: "label selector, such as app=web,tier!=cache")
@@ -35,7 +34,7 @@ extension Command {
     flags.declare("ignore-not-found", .boolean, help: "do not fail if an object does not exist")
     return flags
   } run: { flags, arguments in
-    ObjectCommand.run(flags, arguments) { values, client, loop in
+    ObjectCommand.run(flags, arguments, access: .write) { values, client, loop in
       try await DeleteCommandRunner(client: client, values: values, loop: loop).run()
     }
   }
@@ -43,13 +42,13 @@ extension Command {
 
 /// Deletes objects and waits until they no longer exist.
 struct DeleteCommandRunner {
-  private let client: any ObjectClient
+  private let client: ObjectClient
   private let values: FlagValues
   private let loop: EventLoop
   private let options: DeleteOptions
   private let isForced: Bool
 
-  init(client: any ObjectClient, values: FlagValues, loop: EventLoop) throws {
+  init(client: ObjectClient, values: FlagValues, loop: EventLoop) throws {
     self.client = client
     self.values = values
     self.loop = loop

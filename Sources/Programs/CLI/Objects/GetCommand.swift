@@ -1,13 +1,11 @@
 import Base
 import CommandKit
-import EtcdAPI
 import JSON
 import Linux
 import Objects
 import ReconcilerKit
 import Registry
 import Schemas
-import StoreClient
 
 extension Command {
   static let get = Command(
@@ -48,14 +46,14 @@ struct GetCommandRunner {
     case name
   }
 
-  private let client: any ObjectClient
+  private let client: ObjectClient
   private let values: FlagValues
   private let format: OutputFormat
   private let named: ResourceArgument
   private let selector: LabelSelector?
   private var table = TextTable.kubectl
 
-  init(client: any ObjectClient, values: FlagValues) async throws {
+  init(client: ObjectClient, values: FlagValues) async throws {
     self.client = client
     self.values = values
     guard let format = OutputFormat(rawValue: values.text("output")) else {
@@ -83,8 +81,7 @@ struct GetCommandRunner {
     if named.objects.isEmpty {
       for kind in named.kinds {
         do {
-          let (objects, listed) = try await client.list(
-            kind, in: namespaceToList(kind), skipsUnreadable: true)
+          let (objects, listed) = try await client.list(kind, in: namespaceToList(kind))
           groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
           revision = listed
         } catch let rejection as WriteRejection where rejection.code == 403 && named.kinds.count > 1
@@ -106,7 +103,7 @@ struct GetCommandRunner {
   }
 
   private func namespaceToList(_ kind: Kind) -> String? {
-    kind.isNamespaced && !values.boolean("all-namespaces") ? client.contextNamespace : nil
+    kind.isNamespaced && !values.boolean("all-namespaces") ? client.namespace : nil
   }
 
   private func readNamedObjects() async throws -> (

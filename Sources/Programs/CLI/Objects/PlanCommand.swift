@@ -29,7 +29,7 @@ extension Command {
       guard values.boolean("prune") == (selector != nil),
         selector == nil || !values.boolean("delete")
       else { throw InvalidFlagError("--prune and -l must be used together, and without --delete") }
-      let files = ManifestFiles(values: values, namespace: client.contextNamespace, loop: loop)
+      let files = ManifestFiles(values: values, namespace: client.namespace, loop: loop)
       var request = ForecastRequest()
       if values.boolean("delete") {
         request.deleted = try await keysToDelete(values, files, client)
@@ -40,14 +40,15 @@ extension Command {
           .input
         request.pruneSelector = values.text("selector")
       }
-      let plan = try await client.plan(request)
+      let plan = try await client.plan(
+        request, schedulerFile: values.nonEmptyText("scheduler-config"))
       try values.printReport(.planReport(plan), ifEmpty: "No changes.")
       return plan.stringArrayMember("problems").isEmpty ? 0 : 1
     }
   }
 
   private static func keysToDelete(
-    _ values: FlagValues, _ files: ManifestFiles, _ client: any ObjectClient
+    _ values: FlagValues, _ files: ManifestFiles, _ client: ObjectClient
   ) async throws -> [ObjectKey] {
     let usage = InvalidFlagError(
       "with --delete, specify either files or objects, such as deployment/web")

@@ -11,7 +11,7 @@ import Registry
 
 /// Implements `keelson apply --wait`: polls the objects, and prints each change of readiness.
 struct ReadinessWaiter {
-  let client: any ObjectClient
+  let client: ObjectClient
   let loop: EventLoop
 
   private static let pollIntervalMin = Duration.milliseconds(200)
@@ -71,7 +71,7 @@ struct ReadinessWaiter {
     guard !claims.isEmpty else { return [] }
     let mode = "WaitForFirstConsumer"
     do {
-      let classes = try await client.list(.storageClass, in: nil, skipsUnreadable: true).objects
+      let classes = try await client.objects(.storageClass, in: nil)
       return Set(classes.filter { $0.json["volumeBindingMode"]?.string == mode }.map(\.meta.name))
     } catch let rejection as WriteRejection where rejection.code == 403 {
       // A user with access only to a namespace cannot read storage classes. Use the claims' events
@@ -97,4 +97,9 @@ struct ReadinessWaiter {
     }
     return 1
   }
+}
+
+extension Duration {
+  /// The polling interval after waiting for this long: a tenth of it, from 20 ms to 1 s.
+  var pollInterval: Duration { min(max(self / 10, .milliseconds(20)), .seconds(1)) }
 }

@@ -34,7 +34,7 @@ extension Command {
 
 /// One run of `keelson why`: reads the objects and prints an explanation for each.
 private struct WhyCommandRunner {
-  let client: any ObjectClient
+  let client: ObjectClient
   let values: FlagValues
   let loop: EventLoop
 
@@ -60,9 +60,10 @@ private struct WhyCommandRunner {
         code = 1
         continue
       }
-      let diagnosis = try await client.diagnose(object)
+      let diagnosis = try await client.diagnose(
+        object, schedulerFile: values.nonEmptyText("scheduler-config"))
       printOutput(diagnosis.sentence)
-      if ObjectHealthQuery.kinds.contains(key.kind), let directory {
+      if ObjectHealthQuery.kinds.contains(key.kind), let directory = client.directory?.path {
         if health == nil { health = await ObjectHealthQuery(directory: directory, loop: loop) }
         for line in health?.findingLines(about: object) ?? [] { printOutput(line) }
       }
@@ -80,14 +81,9 @@ private struct WhyCommandRunner {
     return code
   }
 
-  /// The cluster's directory, if the command uses the store on this host.
-  private var directory: String? { (client as? StoreObjectClient)?.access.admission?.directory }
-
-  /// Returns nil on any error, because `why` must also work while no API server runs.
+  /// Returns nil on any error, because `why` must also work without the cluster history.
   private func lastChange(before failing: StoredObject) async -> JSONValue? {
-    let local = directory.flatMap { try? APIClient(kubeconfig: $0 + "/kubeconfig", loop: loop) }
-    guard let api = (client as? APIObjectClient)?.client ?? local else { return .none }
-    return try? await LastChangeFinder(objects: client, client: api).findLastChange(for: failing)
+    try? await LastChangeFinder(objects: client, client: client.api).findLastChange(for: failing)
   }
 
   private func targetKeys() async throws -> [ObjectKey] {
@@ -121,18 +117,5 @@ extension FlagSet {
     declare(
       "scheduler-config", .text,
       help: "scheduler configuration file (default: the file that this cluster uses)")
-  }
-}
-
-extension FlagValues {
-  func loadSchedulerConfiguration() throws -> SchedulerConfiguration {
-    do {
-      let defaultFile = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
-      if isGiven("scheduler-config") { return try schedulerConfiguration("scheduler-config") }
-      return !isGiven("endpoints") && Files.exists(defaultFile)
-        ? try SchedulerConfiguration(file: defaultFile) : SchedulerConfiguration()
-    } catch {
-      throw ObjectCommandError("error: \(error.message)")
-    }
   }
 }

@@ -35,8 +35,9 @@ extension FlagValues {
         throw BuildFailure(BuildToolsImage.outdated)
       }
     } catch let missing as BuildFailure {
-      let directory = try ClusterDirectory(clusterPath(self))
-      guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }
+      let cluster = try SelectedCluster(self)
+      try cluster.requireWritable()
+      guard let directory = cluster.directory else { throw missing }
       let host = AddOnHostFiles(
         addOn: .pipelines, plan: try .readExisting(in: directory), directory: directory)
       try await AddOnInstaller(host, timeout: .seconds(120), loop: loop).enable(assigning: [])

@@ -18,6 +18,7 @@ extension Command {
       throw InvalidFlagError("--node is required")
     }
     try plan.requireControlPlane()
+    try SelectedCluster(values).requireWritable()
     let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     let steps = StepPrinter()
     try await access.withStore { store in

@@ -4,6 +4,7 @@ import EventLoop
 import ImageStore
 import ImageStoreCore
 import JSON
+import KubeClient
 import Linux
 import NodeAgent
 import NodeAgentCore
@@ -111,12 +112,12 @@ struct ClusterDemo {
     -> Duration
   {
     let startTime = Machine.now()
-    var reader = ManifestReader()
-    reader.readManifests(Bytes(manifest.text), file: "demo.yaml")
-    precondition(reader.problems.isEmpty, "the demo's manifest is valid")
-    try await ManifestApplier(access: access).run(reader.manifests) { manifest, outcome in
-      steps.printStep("apply", "\(manifest.kind.printedName)/\(manifest.name) \(outcome.rawValue)")
-    }
+    let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
+    let path = "/apis/apps/v1/namespaces/default/deployments/\(DemoManifest.name)"
+    let outcome = try await api.get(path) == nil ? "created" : "configured"
+    let documents = try YAMLDocument.documents(in: Bytes(manifest.text))
+    try await api.apply(documents.first?.value ?? .null, at: path, manager: "keelson-demo")
+    steps.printStep("apply", "deployment.apps/\(DemoManifest.name) \(outcome)")
     try await awaitRollout(manifest, access)
     let elapsed = Machine.now() - startTime
     steps.printStep(

@@ -6,19 +6,26 @@ import HTTP
 import JSON
 import KubeClient
 import KubeClientCore
+import Linux
 import Objects
 import ReconcilerKit
+import Reconcilers
 import Registry
 import Transport
 
-/// Runs object commands through the API, with the permissions of a kubeconfig's user.
+/// The operations of the object commands, as requests to an API server.
 ///
 /// A response with an error status is thrown as `WriteRejection.denied`.
-struct APIObjectClient: ObjectClient {
-  let client: APIClient
+struct ObjectClient: Sendable {
+  let api: APIClient
   let namespace: String
-
-  var contextNamespace: String { namespace }
+  /// The cluster's store, if the user may read it. `why`, `plan` and `net check` then need no help
+  /// from the API server.
+  let store: DirectObjectClient?
+  /// The cluster's directory, if it is on this host and the user is its administrator.
+  let directory: ClusterDirectory?
+  /// Whether `api` is connected to an `InProcessAPIServer`.
+  var bypassesAPIServer = false
 
   /// The timeout is long, because the server may wait for admission webhooks, or predict a rollout.
   private static let timeout = Duration.seconds(120)
@@ -34,6 +41,18 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
+  func object(_ key: ObjectKey) async throws -> StoredObject? { try await read(key).object }
+
+  /// Returns false if the object exists, or if the user may not know.
+  func isMissing(_ key: ObjectKey) async throws -> Bool {
+    do { return try await object(key) == nil } catch is WriteRejection { return false }
+  }
+
+  func objects(_ kind: Kind, in namespace: String?) async throws -> [StoredObject] {
+    try await list(kind, in: namespace).objects
+  }
+
+  /// Returns the object, if it exists, and its revision.
   func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64) {
     do {
       let object = Self.makeStoredObject(try await send("GET", Self.path(key)).json, key.kind)
@@ -43,7 +62,8 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
-  func list(_ kind: Kind, in namespace: String?, skipsUnreadable: Bool) async throws -> (
+  /// A nil namespace means all namespaces.
+  func list(_ kind: Kind, in namespace: String?) async throws -> (
     objects: [StoredObject], revision: Int64
   ) {
     let path = try Self.path(kind, in: namespace) + "?limit=500&continue="
@@ -56,11 +76,12 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
+  /// Calls `onChange` with each object that changes or is deleted after the revision.
   func watch(
     _ kind: Kind, in namespace: String?, after revision: Int64, onChange: (StoredObject) -> Void
   ) async throws {
     var revision = revision
-    for await change in client.watchCollection(try Self.path(kind, in: namespace)) {
+    for await change in api.watchCollection(try Self.path(kind, in: namespace)) {
       var changed: [JSONValue] = []
       switch change {
       case .listed(let objects): changed = objects.filter { Self.revision(of: $0) > revision }
@@ -74,14 +95,7 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
-  func apply(
-    _ manifests: [Manifest], mode: ManifestApplyPlanner.Mode, fieldManager: String?,
-    onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
-  ) async throws {
-    try await APIManifestApplier(client: self, mode: mode, fieldManager: fieldManager)
-      .applyManifests(ManifestApplyPlanner.sortedInApplyOrder(manifests), onApplied)
-  }
-
+  /// Requests the deletion. Returns the object's UID, or nil if the object does not exist.
   func delete(_ key: ObjectKey, options: DeleteOptions) async throws -> String? {
     var body = JSONObject()
     body["gracePeriodSeconds"] = options.gracePeriodSeconds.map { .number($0) }
@@ -95,7 +109,16 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
-  func diagnose(_ object: StoredObject) async throws -> ObjectDiagnosis {
+  /// Returns the output of `keelson why`.
+  func diagnose(_ object: StoredObject, schedulerFile: String? = nil) async throws
+    -> ObjectDiagnosis
+  {
+    if let (store, scheduling) = try localScheduler(configuredBy: schedulerFile) {
+      let explanation = try await store.explainStatus(of: object, scheduling: scheduling)
+      return ObjectDiagnosis(
+        sentence: explanation.sentence, details: explanation.details,
+        hasCause: explanation.chain.count > 1 || explanation.suggestion != nil)
+    }
     let query = [
       "resource": object.objectKey?.kind.qualifiedPlural ?? "", "namespace": object.meta.namespace,
       "name": object.meta.name,
@@ -106,8 +129,24 @@ struct APIObjectClient: ObjectClient {
       hasCause: json.stringArrayMember("chain").count > 1 || !json.memberText("remedy").isEmpty)
   }
 
-  func plan(_ request: ForecastRequest) async throws -> JSONValue {
-    try await sendKeelsonOnlyRequest("POST", "/page/api/plan", request.json)
+  /// Returns the output of `keelson plan -o json`.
+  func plan(_ request: ForecastRequest, schedulerFile: String?) async throws -> JSONValue {
+    guard let (store, scheduling) = try localScheduler(configuredBy: schedulerFile) else {
+      return try await sendKeelsonOnlyRequest("POST", "/page/api/plan", request.json)
+    }
+    return try await request.evaluate(on: store, scheduling: scheduling)
+  }
+
+  /// Returns what this process needs to run the scheduler, or nil if the API server must run it.
+  private func localScheduler(configuredBy file: String?) throws -> (
+    store: DirectObjectClient, configuration: SchedulerConfiguration
+  )? {
+    guard let store else {
+      if file == nil { return nil }
+      throw InvalidFlagError("--scheduler-config works only on a control plane host's store")
+    }
+    let file = file ?? directory.flatMap { Files.exists($0.schedulerFile) ? $0.schedulerFile : nil }
+    return (store, try file.map { try SchedulerConfiguration(file: $0) } ?? .init())
   }
 
   // MARK: - Requests
@@ -117,7 +156,7 @@ struct APIObjectClient: ObjectClient {
     _ method: Bytes, _ path: String, _ body: JSONValue? = .none,
     as type: String = "application/json"
   ) async throws -> (json: JSONValue, warnings: [String]) {
-    let response = try await client.send(
+    let response = try await api.send(
       method, path, contentType: body.map { _ in type }, body: Bytes(body?.text() ?? ""),
       timeout: Self.timeout)
     if case let code = Int(response.status.rawValue), code >= 400 {
@@ -134,7 +173,7 @@ struct APIObjectClient: ObjectClient {
     return (try JSONValue(response: response.body, status: Int(response.status.rawValue)), warnings)
   }
 
-  /// Sends a request to an endpoint that Kubernetes and older Keelson servers do not have.
+  /// Sends a request to an endpoint that Kubernetes does not have.
   private func sendKeelsonOnlyRequest(_ method: Bytes, _ path: String, _ body: JSONValue? = .none)
     async throws -> JSONValue
   {
@@ -144,8 +183,8 @@ struct APIObjectClient: ObjectClient {
       where denial.code == 404 && denial.details?["name"] == nil
     {
       throw ObjectCommandError(
-        "error: the API server at \(client.context.server.authority) does not support this "
-          + "command; upgrade the cluster, or use kubectl")
+        "error: the API server at \(api.context.server.authority) does not support this "
+          + "command; use kubectl")
     }
   }
 
@@ -178,4 +217,13 @@ struct APIObjectClient: ObjectClient {
   private static func revision(of json: JSONValue) -> Int64 {
     json.at("metadata", "resourceVersion").string.flatMap { Int64($0) } ?? 0
   }
+}
+
+/// The explanation of an object's state.
+struct ObjectDiagnosis {
+  let sentence: String
+  /// The scheduler's result for each node.
+  let details: String
+  /// Whether the explanation names the cause of a problem.
+  let hasCause: Bool
 }

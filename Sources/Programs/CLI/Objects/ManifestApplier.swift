@@ -8,33 +8,34 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Applies manifests with the requests that kubectl sends, after a dry run of all of them.
-struct APIManifestApplier {
-  let client: APIObjectClient
+/// Applies manifests with the requests that kubectl sends, after validating all of them.
+struct ManifestApplier {
+  let client: ObjectClient
   let mode: ManifestApplyPlanner.Mode
   let fieldManager: String?
 
   /// The maximum number of attempts when a write conflicts, as in kubectl.
   private static let attemptsMax = 5
 
-  /// The resources that decide whether the API server admits other objects.
-  private static let prerequisites: Set = [
-    "namespaces", "customresourcedefinitions", "priorityclasses", "runtimeclasses",
-    "serviceaccounts", "clusterroles", "clusterrolebindings", "roles", "rolebindings",
-    "resourcequotas", "limitranges",
-  ]
-
+  /// Calls `onApplied` for each object, in the order in which they are written.
   func applyManifests(
-    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
+    _ input: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.ApplyResult) -> Void
   ) async throws {
-    try ManifestFiles.throwIfAnyProblems(await dryRunProblems(of: manifests))
-    var warnings = WarningPrinter()
+    let namespaces = try await missingSystemNamespaces(of: input)
+    let manifests = ManifestApplyPlanner.sortedInApplyOrder(input)
+    try ManifestFiles.throwIfAnyProblems(
+      await ManifestValidator(applier: self).problems(of: namespaces + manifests))
+    for namespace in namespaces { _ = try await write(namespace, isDryRun: false) }
+    var printedWarnings: Set<String> = []
     let definitions = Set(manifests.filter { $0.kind == .customResourceDefinition }.map(\.name))
     for manifest in manifests {
       if definitions.contains(manifest.kind.qualifiedPlural) { try await waitUntilServed(manifest) }
       do {
         let result = try await write(manifest, isDryRun: false)
-        warnings.print(result.warnings + JobSidecarWarning.warnings(about: manifest))
+        for warning in result.warnings + JobSidecarWarning.warnings(about: manifest)
+        where printedWarnings.insert(warning).inserted {
+          printError("Warning: \(warning)")
+        }
         onApplied(manifest, result.outcome)
       } catch let rejection as WriteRejection {
         try ManifestFiles.throwIfAnyProblems(rejection.problems(of: manifest))
@@ -42,44 +43,16 @@ struct APIManifestApplier {
     }
   }
 
-  /// Returns the errors from a dry run, except those that applying an earlier manifest may fix.
-  private func dryRunProblems(of manifests: [Manifest]) async throws -> [ManifestProblem] {
-    var problems: [ManifestProblem] = []
-    var changedPrerequisites: Set<ObjectKey> = []
-    for manifest in manifests {
-      let definition = ObjectKey(.customResourceDefinition, name: manifest.kind.qualifiedPlural)
-      guard !changedPrerequisites.contains(definition) else { continue }
-      var isChanged = true
-      do {
-        isChanged = try await write(manifest, isDryRun: true).isChanged
-      } catch let rejection as WriteRejection where rejection.code != 401 {
-        if changedPrerequisites.isEmpty || ![403, 404].contains(rejection.code) {
-          problems += rejection.problems(of: manifest)
-        } else if try await !isAuthorized(manifest) {
-          problems += rejection.problems(of: manifest)
-        }
-      }
-      if isChanged, Self.prerequisites.contains(manifest.kind.plural) {
-        changedPrerequisites.insert(manifest.key)
-      }
+  /// Returns manifests for the namespaces such as `default` that the input needs. They are missing
+  /// from a store that has never had a controller manager.
+  private func missingSystemNamespaces(of input: [Manifest]) async throws -> [Manifest] {
+    var reader = ManifestReader()
+    for name in ManifestApplyPlanner.missingNamespaces(for: input, in: ClusterView())
+    where try await client.isMissing(ObjectKey(.namespace, name: name)) {
+      let text = "{apiVersion: v1, kind: Namespace, metadata: {name: \(name)}}"
+      reader.readManifests(Bytes(text), file: "namespace/\(name)")
     }
-    return problems
-  }
-
-  /// Returns whether RBAC lets the user create or patch the object.
-  private func isAuthorized(_ manifest: Manifest) async throws -> Bool {
-    for verb in ["create", "patch"] {
-      let attributes: JSONValue = [
-        "verb": .string(verb), "group": .string(manifest.served.group),
-        "resource": .string(manifest.served.plural), "namespace": .string(manifest.namespace),
-        "name": .string(manifest.name),
-      ]
-      let review = try await client.send(
-        "POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
-        ["spec": ["resourceAttributes": attributes]])
-      if review.json.at("status", "allowed") == true { return true }
-    }
-    return false
+    return reader.manifests
   }
 
   /// Waits up to ten seconds until the kind of a new CRD is served. If it never is, the following
@@ -93,11 +66,11 @@ struct APIManifestApplier {
     }
   }
 
-  private typealias Result = (
+  typealias Result = (
     outcome: ManifestApplyPlanner.ApplyResult, isChanged: Bool, warnings: [String]
   )
 
-  private func write(_ manifest: Manifest, isDryRun: Bool) async throws -> Result {
+  func write(_ manifest: Manifest, isDryRun: Bool) async throws -> Result {
     for _ in 1..<Self.attemptsMax {
       do {
         return try await writeOnce(manifest, isDryRun: isDryRun)
@@ -110,7 +83,7 @@ struct APIManifestApplier {
     let key = ObjectKey(manifest.served, namespace: manifest.namespace, name: manifest.name)
     let manager = PercentEncoding.encoded(fieldManager ?? mode.defaultFieldManager)
     let query = "?fieldManager=\(manager)&fieldValidation=Strict" + (isDryRun ? "&dryRun=All" : "")
-    let path = try APIObjectClient.path(key) + query
+    let path = try ObjectClient.path(key) + query
     if case .serverSide(let force) = mode {
       let response = try await client.send(
         "PATCH", path + "&force=\(force)", .object(manifest.json),
@@ -118,7 +91,7 @@ struct APIManifestApplier {
       return (.appliedByServer, true, response.warnings)
     }
     guard let current = try await client.object(key) else {
-      let collection = try APIObjectClient.path(key.kind, in: key.namespace)
+      let collection = try ObjectClient.path(key.kind, in: key.namespace)
       let response = try await client.send("POST", collection + query, .object(manifest.newObject))
       return (.created, true, response.warnings)
     }
