@@ -84,6 +84,26 @@ private func randomString(_ random: inout PRNG) -> String {
   }
 
   /// Texts and values are those of Fixtures/yaml/record_kubectl.py.
+  @Test func `a no-break space that causes an error is named with its position`() {
+    let lines = [
+      "users:", "- name: me", "  user:", "    token: abc", "    as: you", "kind: Config",
+    ]
+    var errorCount = 0
+    for (number, line) in lines.enumerated() {
+      for column in 0..<line.count where Array(line)[column] == " " {
+        var (changed, characters) = (lines, Array(line))
+        characters[column] = "\u{A0}"
+        changed[number] = String(characters)
+        guard let error = parseError(changed.joined(separator: "\n")) else { continue }
+        errorCount += 1
+        let position = TextPosition(line: number + 1, column: column + 1)
+        #expect(error == YAMLError(reason: .noBreakSpace, position: position), "\(changed)")
+      }
+    }
+    #expect(errorCount >= 5)
+    #expect(parseError("a: b\u{A0}c\nd: e: f")?.reason != .noBreakSpace)
+  }
+
   @Test func `YAML is parsed as kubectl parses it`() throws {
     let cases = try #require(try recorded("kubectl.json").array)
     #expect(cases.count > 250)

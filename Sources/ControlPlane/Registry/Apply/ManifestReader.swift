@@ -37,9 +37,8 @@ public struct ManifestReader: Sendable {
       documents = try YAMLDocument.documents(in: text, options: yamlOptions)
     } catch {
       let problem = ManifestProblem(file: file, position: error.position, text: error.reason.text)
-      problems.append(
-        problem.withRootCause(
-          of: ManifestSourceAnalyzer(text).cause(ofSyntaxErrorAt: error.position)))
+      let cause = ManifestSourceAnalyzer(text).cause(ofSyntaxErrorAt: error.position)
+      problems.append(problem.withRootCause(of: error.reason == .noBreakSpace ? nil : cause))
       return
     }
     let lines = ManifestSourceAnalyzer(text)

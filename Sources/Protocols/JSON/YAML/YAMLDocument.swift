@@ -56,6 +56,8 @@ public struct YAMLDocument: Sendable {
     in text: Bytes, options: YAMLOptions = YAMLOptions()
   ) throws(YAMLError) -> [YAMLDocument] {
     var parser = try YAMLParser(text: text, options: options)
-    return try parser.parseStream()
+    do { return try parser.parseStream() } catch {
+      throw try error.blamingNoBreakSpace(in: YAMLEncoding.convertToUTF8(text))
+    }
   }
 }

@@ -1,3 +1,5 @@
+import Base
+
 /// A line and column in a text, both starting at 1. Columns count Unicode scalars.
 public struct TextPosition: Hashable, Comparable, Sendable {
   public let line: Int
@@ -30,6 +32,7 @@ public struct YAMLError: Error, Hashable, Sendable {
     /// A character that cannot start a token: `@`, a backquote or a stray indicator.
     case invalidStartCharacter(UInt8)
     case tabIndentation
+    case noBreakSpace
     /// A construct at a position where it is not allowed, such as a block entry in the middle of a
     /// line.
     case notAllowedHere(String)
@@ -56,6 +59,23 @@ public struct YAMLError: Error, Hashable, Sendable {
     self.reason = reason
     self.position = position
   }
+
+  /// Returns the error of a no-break space that is in the place of YAML's own spaces, if there is
+  /// one. It looks like a space, and the parser often fails only on the next line.
+  func blamingNoBreakSpace(in text: Bytes) -> YAMLError {
+    let lines = text.text.split(byte: "\n", omittingEmptySubsequences: false)
+    for number in [position.line, position.line - 1] where lines.indices.contains(number - 1) {
+      var previous: Unicode.Scalar = ":"
+      for (index, scalar) in lines[number - 1].unicodeScalars.enumerated() where scalar != " " {
+        if scalar == "\u{A0}", previous == ":" || previous == "-" {
+          return YAMLError(
+            reason: .noBreakSpace, position: TextPosition(line: number, column: index + 1))
+        }
+        previous = scalar
+      }
+    }
+    return self
+  }
 }
 
 extension YAMLError: CustomStringConvertible {
@@ -80,6 +100,8 @@ extension YAMLError.Reason {
     case .invalidStartCharacter(let byte):
       "'\(Character(Unicode.Scalar(byte)))' cannot begin a value; put it in quotes"
     case .tabIndentation: "expected spaces before the value, found a tab"
+    case .noBreakSpace:
+      "unexpected character U+00A0 (no-break space); replace it with an ASCII space"
     case .notAllowedHere(let what): "\(what) is not allowed here; check the indentation"
     case .expected(let what, let found): "expected \(what), found \(found)"
     case .unterminated(let what, let from): "\(what) opened on line \(from.line) is not closed"

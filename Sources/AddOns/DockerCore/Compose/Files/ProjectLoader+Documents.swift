@@ -32,24 +32,6 @@ extension ProjectLoader {
     return merged
   }
 
-  /// Converts a YAML error to a finding. It also checks the previous line for a no-break space,
-  /// which looks like a space and often causes an error only in the next line.
-  private static func finding(for error: YAMLError, in text: Bytes, file: String) -> ComposeFinding
-  {
-    let lines = text.text.split(byte: "\n", omittingEmptySubsequences: false)
-    let lineNumber = [error.position.line, error.position.line - 1].first { number in
-      guard lines.indices.contains(number - 1) else { return false }
-      let line = ":" + lines[number - 1].replacing(bytes: " ", with: "")
-      return line.contains(bytes: ":\u{A0}") || line.hasPrefix(bytes: ":-\u{A0}")
-    }
-    guard let lineNumber else {
-      return ComposeFinding(at: "\(file):\(error.position.line)", error.reason.text)
-    }
-    return ComposeFinding(
-      at: "\(file):\(lineNumber)",
-      "unexpected character U+00A0 (no-break space); replace it with an ASCII space")
-  }
-
   mutating func parse(_ path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> ComposeField
   {
@@ -64,7 +46,7 @@ extension ProjectLoader {
     do {
       documents = try YAMLDocument.documents(in: text, options: options).filter { !$0.value.isNull }
     } catch {
-      throw Self.finding(for: error, in: text, file: file)
+      throw ComposeFinding(at: "\(file):\(error.position.line)", error.reason.text)
     }
     guard let document = documents.first else {
       return ComposeField([:], name: "top level") { _ in file }
