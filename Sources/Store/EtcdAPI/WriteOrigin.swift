@@ -19,8 +19,8 @@ public struct WriteOrigin: Hashable, Sendable {
     (self.storeUser, self.client, self.apiUser) = (storeUser, client, apiUser)
   }
 
-  /// Decodes the three names, which are separated by zero bytes. Earlier releases stored only
-  /// `storeUser`.
+  /// Decodes the three names, which are separated by zero bytes. Stored format: a value may have
+  /// only `storeUser`.
   public init(decoding bytes: Bytes) {
     var rest = bytes
     func nextField() -> Bytes {

@@ -136,7 +136,7 @@ extension PrefixReconciler {
       let record = ReconcileRecord(cachedEntry(key, in: .markers)?.value ?? Bytes())
       let desired = desiredEntry(key)?.modRevision
       if record.error != nil { failingKeys[key] = record.errorRevision }
-      // The status keys that earlier releases wrote contain no revision.
+      // Stored format: a status key may contain no revision.
       let observed =
         record.revision > 0 ? record.revision : cachedEntry(key, in: .actual)?.modRevision
       if let desired, let observed, desired <= observed, record.error == nil {

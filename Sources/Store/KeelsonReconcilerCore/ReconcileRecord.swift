@@ -4,7 +4,7 @@ import JSON
 /// A reconciler's last result for one input key. It is stored in that key's status key.
 ///
 /// It is one line of JSON, followed by the desired value of the last successful run. A status key
-/// is empty before the first run has ended, and earlier releases always left it empty.
+/// is empty before the first run has ended. Stored format: it may also be empty after a run.
 public struct ReconcileRecord: Equatable, Sendable {
   /// The input key's revision that the stored output belongs to; 0 before the first success.
   public var revision: Int64 = 0

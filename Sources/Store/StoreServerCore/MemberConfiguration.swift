@@ -94,8 +94,7 @@ public struct MemberConfiguration: Sendable {
   var localRecord: MemberRecord {
     var member = localMember
     member.clientURLs = clientURLs
-    return MemberRecord(
-      member: member, format: format, comparesHashes: true, acceptsLargeFrames: true)
+    return MemberRecord(member: member, format: format)
   }
 
   /// The request timeout. As in etcd, it is 5 s for the disk and network plus two election
@@ -160,8 +159,6 @@ public struct MemberLimits: Equatable, Sendable {
 
   /// The largest request that fits into a log segment and a peer frame.
   public static let requestBytesCeiling = 15 << 20
-  /// The largest request that members of earlier releases can replicate.
-  static let legacyRequestBytesCeiling = 6 << 20
 
   public init() {}
 

@@ -40,9 +40,9 @@ extension StoreMember {
     // Allow extra bytes for an import request, which must hold etcd's largest put plus its revision
     // numbers.
     let allowance = method == .importApply ? 1 << 10 : 0
-    guard body.count <= configuration.limits.requestBytesMax + allowance,
-      body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
-    else { return rejectRequest(origin, method, .requestTooLarge) }
+    guard body.count <= configuration.limits.requestBytesMax + allowance else {
+      return rejectRequest(origin, method, .requestTooLarge)
+    }
     // Reject requests until the certificate roles are applied, because the store would otherwise
     // allow everything.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {

@@ -148,16 +148,21 @@ class Restrictions(Case):
             # The operand keeps a command that overlooks the variable from starting.
             self.assertIn(name, run("env", f"{name}={value}", KEELSON, command, "operand", check=False).stderr)
 
-    def test_harmless_variables_only_cause_a_warning(self):
+    def test_only_harmless_variables_are_ignored_by_a_member_with_data(self):
         (member,) = self.serving("a")
         member.kill()
-        variables = ["ETCD_WAL_DIR=wal", "ETCD_PROXY=on", "ETCD_VERSION=3.5",
-                     "ETCD_ROOT_PASSWORD=hidden"]
+        variables = ["ETCD_SOCKET_REUSE_PORT=true", "ETCD_VERSION=3.5", "ETCD_ROOT_PASSWORD=hidden"]
         member.program = ("env", *variables, *SERVE)
         self.start([member])
         for variable in variables:
             self.assertIn(variable.split("=")[0], member.log())
         self.assertNotIn("hidden", member.log())
+        member.kill()
+        for variable in "ETCD_MEMORY_MLOCK=true", "ETCD_ENABLE_LOG_ROTATION=true", "ETCD_PROXY=on":
+            member.program = ("env", variable, *SERVE)
+            member.start([member])
+            self.assertNotEqual(member.process.wait(30), 0)
+            self.assertRegex(member.log(), variable.split("=")[0] + ".*not (supported|built in)")
 
 
 class Connections(Case):

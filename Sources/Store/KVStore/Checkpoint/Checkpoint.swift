@@ -24,7 +24,7 @@ public struct Checkpoint: Hashable, Sendable {
 /// count.
 ///
 /// Version 2 adds the member list after the tail segment. It is written only if there is a member
-/// list, so the first release can read a cluster whose membership never changed.
+/// list.
 ///
 /// Version 3 is written only if a segment has holes (compacted records whose bytes remain). After
 /// the tail segment, one byte indicates whether the member list follows. Then each sealed segment

@@ -16,8 +16,7 @@ extension KeySpace {
   /// Starts the writes of a transaction and records the request's client name. The request's API
   /// user is recorded only if the caller is an API server or the store has no access control.
   ///
-  /// Earlier releases ignore both names. Hashes exclude them, so members of different releases
-  /// still compute the same hash.
+  /// Hashes exclude both names, because stored revisions may lack them on some members.
   func startWrite(_ command: KVCommand, _ request: TxnRequest) -> WriteContext {
     if request.client.isEmpty, request.apiUser.isEmpty { return startWrite(command) }
     var origin = WriteOrigin(storeUser: writerName(command.identity), client: request.client)

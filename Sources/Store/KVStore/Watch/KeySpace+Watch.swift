@@ -78,7 +78,7 @@ extension KeySpace {
     }
     let grants: [Bytes]
     do throws(KVError) { grants = try authorizeWatch(range, identity) } catch {
-      return reject(cancelReason(error, for: identity))
+      return reject(cancelReason(error))
     }
     if request.startRevision < 0 { return reject(KVError.compacted.status.text) }
     if range.isEmpty { return reject("mvcc: watcher range is empty") }
@@ -137,12 +137,9 @@ extension KeySpace {
   }
 
   /// Returns the cancel reason for a rejected watch. etcd clients expect the full gRPC error text.
-  /// Released Keelson components, which are recognized by their certificate roles, expect only the
-  /// message.
-  private func cancelReason(_ error: KVError, for identity: ClientIdentity?) -> String {
+  private func cancelReason(_ error: KVError) -> String {
     let status = error.status
-    let isComponent = (try? permissions(identity))?.hasRole == true
-    guard auth.isEnabled, !isComponent else { return status.text }
+    guard auth.isEnabled else { return status.text }
     let code =
       status.code == 7
       ? "PermissionDenied" : status.code == 16 ? "Unauthenticated" : "InvalidArgument"
@@ -156,7 +153,7 @@ extension KeySpace {
       do throws(KVError) {
         hub.setGrantKeys(try authorizeWatch(watcher.range, watcher.identity), of: slot)
       } catch {
-        endWatch(slot, .rejected(reason: cancelReason(error, for: watcher.identity)))
+        endWatch(slot, .rejected(reason: cancelReason(error)))
       }
     }
   }

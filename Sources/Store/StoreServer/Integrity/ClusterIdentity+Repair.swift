@@ -32,7 +32,7 @@ extension ClusterIdentity {
         throw .member(.disk(error), directory: directory)
       }
     case (.success, .success(nil)) where !Files.exists(directory + "/log-end"):
-      // Nothing is damaged: Keelson's first release wrote neither `peers` nor `log-end`.
+      // Nothing is damaged: a directory of format 1 may have neither `peers` nor `log-end`.
       break
     case (.success(let identity?), .failure(.peersDamaged)),
       (.success(let identity?), .success(nil)):

@@ -83,7 +83,7 @@ public struct DataDirectoryVerification: Sendable {
     let check = DirectoryCheckResult(memberConfiguration, on: disk, mark: mark) {
       StoreProcess.mapFile(of: $0, in: path)
     }
-    // The member list is empty for a directory of Keelson's first release, which stored none.
+    // Stored format: a directory of format 1 may have no member list.
     let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
       let root = if case .log = error { disk.rootDirectory(of: "wal") } else { path }
@@ -126,8 +126,8 @@ public struct DataDirectoryVerification: Sendable {
     case .failure(let error): recordError(error, in: path, isAlone: false)
     case .success: break
     }
-    // The first release did not write `peers`, and `log-end` was added later. So `peers` is
-    // required only if one of these files exists.
+    // Stored format: a directory may lack both `peers` and `log-end`. So `peers` is required only
+    // if one of these files exists.
     let expectsPeers = Files.exists(path + "/peers") || Files.exists(path + "/log-end")
     if expectsPeers, fromPeersFile == nil || identity.map({ $0 != fromPeersFile?.identity }) == true
     {

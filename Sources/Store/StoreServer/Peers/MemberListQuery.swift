@@ -57,7 +57,7 @@ final class MemberListQuery: ChannelDelegate {
       try reader.receive(bytes, into: &payloads)
       guard let hello = try payloads.first.map(PeerHandshake.init(decoding:)) else { return }
       if hello.status != .accepted {
-        reason = "the member runs an older Keelson version that cannot add members"
+        reason = "the member rejected the request for the member list"
       } else if payloads.count > 1 {
         response = Response(
           cluster: hello.cluster, member: hello.from,

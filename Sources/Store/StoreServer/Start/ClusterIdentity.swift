@@ -37,7 +37,8 @@ extension ClusterIdentity {
   ) -> ClusterIdentity {
     let fromFlags = ClusterIdentity(bootstrapping: configuration)
     guard var saved, saved.identity == stored else {
-      // The first release did not write the file `peers`, and `--force-new-cluster` needs no peers.
+      // Stored format: a directory may lack the file `peers`. Also, `--force-new-cluster` needs no
+      // peers.
       let isForcedNewCluster =
         configuration.forcesNewCluster && stored.cluster != fromFlags.identity.cluster
       return isForcedNewCluster

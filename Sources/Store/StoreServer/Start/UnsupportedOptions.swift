@@ -1,5 +1,4 @@
 import Base
-import Linux
 
 /// etcd's flags for features that this store does not have.
 enum UnsupportedOptions {
@@ -84,24 +83,18 @@ enum UnsupportedOptions {
     }
   }
 
-  /// Returns warnings for ignored flags, and throws if an unsupported feature is requested. Earlier
-  /// releases ignored environment variables, so a feature that is set by one causes only a warning
-  /// if the member already has data.
+  /// Returns warnings for ignored flags, and throws if an unsupported feature is requested.
   static func validateFlags(_ values: FlagValues) throws(ConfigurationError) -> [String] {
     let spelling = AccessOptions(values: values).flagNameAsGiven
     let ineffective =
       ignored.map(\.name).filter(values.isGiven)
       + alwaysOn.filter { values.isGiven($0) && !values.boolean($0) }
-    var warnings = ineffective.map { "\(spelling($0)) has no effect on this store" }
+    let warnings = ineffective.map { "\(spelling($0)) has no effect on this store" }
     for (names, kind, reason) in rejected {
       for name in names {
         let isSet =
           kind == .boolean ? values.boolean(name) : !["", "off"].contains(values.text(name))
-        guard isSet else { continue }
-        guard case .environment? = values.source(of: name),
-          Files.exists(StoreConfiguration.dataDirectory(values) + "/member")
-        else { throw .unusable(spelling(name), reason: reason) }
-        warnings.append("\(spelling(name)) is ignored: \(reason)")
+        if isSet { throw .unusable(spelling(name), reason: reason) }
       }
     }
     return warnings

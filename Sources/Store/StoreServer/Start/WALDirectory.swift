@@ -14,8 +14,8 @@ struct WALDirectory: Equatable, Sendable {
   let dataDirectory: String
   /// The value of `--wal-dir`, or empty.
   let path: String
-  /// Whether `path` came from `ETCD_WAL_DIR`. Earlier releases ignored that variable, so it never
-  /// causes an existing log to be moved.
+  /// Whether `path` came from `ETCD_WAL_DIR`. An inherited variable never moves an existing log,
+  /// because its directory might not be persistent.
   var isFromEnvironment = false
   /// Whether the operator has confirmed with `--discard-log-from=wal` that the log is lost.
   var acceptsLoss = false
@@ -40,10 +40,7 @@ struct WALDirectory: Equatable, Sendable {
       return nil
     }
     if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), archivedLink == nil {
-      logger.warn(
-        "ignoring ETCD_WAL_DIR because this member already has a write-ahead log in its "
-          + "data directory; to move the log, start the member once with --wal-dir")
-      return nil
+      throw .wal(path, .notMoved(data: dataDirectory))
     }
     guard !Self.resolvedPath(path).hasPrefix(bytes: Self.resolvedPath(dataDirectory) + "/") else {
       throw .wal(path, .insideDataDirectory)
@@ -217,6 +214,7 @@ struct WALDirectory: Equatable, Sendable {
 package enum WALDirectoryError: Sendable {
   case flagMissing(data: String, log: String?)
   case logMissing(data: String)
+  case notMoved(data: String)
   case foreign
   case twoLogs(data: String)
   case insideDataDirectory
@@ -231,6 +229,9 @@ package enum WALDirectoryError: Sendable {
         + "the disk or correct --wal-dir. If the log is lost, start once with "
         + "--discard-log-from=wal: the member is then rebuilt from the other members, or, if there "
         + "are none, loses the writes after its last checkpoint."
+    case .notMoved(let data):
+      "ETCD_WAL_DIR is \(path), but the member's log is in data directory \(data). To move the "
+        + "log, start the member once with --wal-dir \(path). Otherwise, unset the variable."
     case .foreign:
       "WAL directory \(path) belongs to another data directory, or the file \"wal-id\" that "
         + "links the two directories is missing or damaged in one of them. Correct --wal-dir or "

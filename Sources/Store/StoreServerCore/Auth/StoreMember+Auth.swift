@@ -113,7 +113,7 @@ extension StoreMember {
       .password(PasswordJob(origin: origin, password: Bytes(request.password), operation: work)))
   }
 
-  // MARK: - Members of older versions
+  // MARK: - Log formats
 
   /// Queues an `auth` command, or a command whose identity has a user, in a log format that every
   /// member supports. The command is delayed or rejected if that is not possible yet.

@@ -23,8 +23,8 @@ enum LogEndFile {
     [.create(file, size: bytes), .sync(file), .syncDirectory(nil)]
   }
 
-  /// Reads the durable position. Returns nil if the file is damaged or missing, as in directories
-  /// of earlier releases. Blocks.
+  /// Reads the durable position. Returns nil if the file is damaged or missing, which the stored
+  /// format allows. Blocks.
   static func read(from disk: any Disk) -> WALPosition? {
     do {
       let stored = try disk.read(file, offset: 0, count: bytes)

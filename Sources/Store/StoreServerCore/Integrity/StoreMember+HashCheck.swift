@@ -13,16 +13,9 @@ extension StoreMember {
   /// Starts a hash comparison when due, repeats unanswered requests, and ends one that timed out.
   mutating func tickHashCheck() {
     guard catchUp.isComplete, !keySpace.isApplying, hashCheck.isDue(at: now.instant) else { return }
-    let peers = raft.configuration.voters.filter {
-      $0 != configuration.id && publishedRecord(of: $0)?.comparesHashes == true
-    }
+    let peers = raft.configuration.voters.filter { $0 != configuration.id }
     if hashCheck.round == nil {
-      // After a restore, the other voters may not have published yet whether they support hash
-      // comparison.
-      let isExpected = raft.configuration.voters.contains {
-        $0 != configuration.id && publishedRecord(of: $0) == nil
-      }
-      guard !peers.isEmpty || isExpected else { return endHashRound(isConfirmed: false) }
+      guard !peers.isEmpty else { return endHashRound(isConfirmed: false) }
       hashCheck.startRound(appliedHashPosition, at: now.instant)
       receiveHashRequest(appliedHashPosition, from: configuration.id)
     }

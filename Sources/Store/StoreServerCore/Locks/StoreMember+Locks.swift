@@ -5,7 +5,7 @@ import Protobuf
 import WAL
 
 /// The Lock and Election services. They use ordinary transactions, reads and watches with the
-/// caller's identity, so permissions apply and members of older versions need no new command.
+/// caller's identity, so permissions apply.
 extension StoreMember {
   mutating func handleLockCall(
     _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes

@@ -37,8 +37,7 @@ extension StoreMember {
     if id == configuration.id, id == raft.leader || membership.memberList.members.count == 1 {
       return configuration.format
     }
-    // An added member that has not started must not block the others. It runs a recent release,
-    // because the first release cannot join.
+    // An added member that has not started must not block the others.
     return publishedRecord(of: id)?.format
       ?? (membership.memberList.version > 0 ? configuration.format : 1)
   }
@@ -46,15 +45,6 @@ extension StoreMember {
   /// Whether every member can decode a command of this kind.
   func isSupportedByAllMembers(_ kind: KVCommand.Kind) -> Bool {
     reportedMemberList.members.allSatisfy { supportedLogFormat(of: NodeID($0.id)) >= kind.format }
-  }
-
-  /// Whether all other members can replicate a request above `legacyRequestBytesCeiling`. A member
-  /// that was added and has not started yet is assumed to run this release.
-  var peersAcceptLargeFrames: Bool {
-    membership.memberList.members.map { NodeID($0.id) }.allSatisfy {
-      $0 == configuration.id
-        || publishedRecord(of: $0)?.acceptsLargeFrames ?? (membership.memberList.version > 0)
-    }
   }
 
   /// Adopts a newer member list from a peer. A member that was offline would otherwise not know a
