@@ -16,7 +16,7 @@ import Testing
   private func namespace(of translation: ProjectTranslation, from old: JSONValue = .null)
     -> JSONValue
   {
-    let patch = NetworkMembership(translation, namespace: old, workloads: []).namespacePatch(
+    let patch = NetworkMembership(translation, namespace: old).namespacePatch(
       isSwarm: false)
     return (old.isNull ? translation.namespaceObject : old).merging(patch ?? [:])
   }
@@ -45,22 +45,13 @@ import Testing
     let changed = try translate("edge", "{name: new}")
     let after = namespace(of: changed, from: before)
     #expect(after.label(Self.label + "old") == nil && after.label(Self.label + "new") == "edge")
-    let patch = NetworkMembership(changed, namespace: after, workloads: []).namespacePatch(
-      isSwarm: false)
+    let patch = NetworkMembership(changed, namespace: after).namespacePatch(isSwarm: false)
     #expect(patch == .none)
   }
 
-  @Test func `a missing external network is an error, except for an earlier release's pods`() throws
-  {
-    let translation = try translate("proxy", "{external: true}")
-    let workload = translation.workload(of: translation.project.services[0])
-    func errors(_ namespace: JSONValue, _ workloads: [JSONValue]) -> [Bool] {
-      NetworkMembership(translation, namespace: namespace, workloadObjects: workloads)
-        .findings(among: [], isSwarm: false).map(\.isError)
-    }
-    #expect(errors(.null, []) == [true])
-    #expect(errors(translation.namespaceObject, [workload]) == [false])
-    #expect(errors(namespace(of: translation), [workload]) == [true])
+  @Test func `a missing external network is an error`() throws {
+    let membership = NetworkMembership(try translate("proxy", "{external: true}"), namespace: .null)
+    #expect(membership.findings(among: [], isSwarm: false).map(\.isError) == [true])
   }
 
   @Test func `an unused network has its labels and exists until it is released`() throws {

@@ -15,9 +15,7 @@ private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
 private func project(restart: String) throws -> (ProjectTranslation, workload: JSONValue) {
   var translation = ProjectTranslation(
     try ProjectFixture(web: "restart: \(restart)", "scale: 2").project())
-  translation.node = ComposeProjectNode([
-    "metadata": ["name": "n1"], "status": ["nodeInfo": ["kubeletVersion": "v1.36.2-0.1.13"]],
-  ])
+  translation.node = ComposeProjectNode(["metadata": ["name": "n1"]])
   let service = translation.project.services[0]
   return (
     translation, translation.workloadWithExecAndStopSettings(of: service, filesName: "files-1")

@@ -144,22 +144,13 @@ private struct StorageModel {
     volumes: {v: {driver_opts: {type: tmpfs, device: tmpfs}}}
     """
 
-  @Test(arguments: [("0.1.13", [true]), ("0.1.14", [Bool]())])
-  func `a node that would not share a tmpfs is refused`(version: String, errors: [Bool]) throws {
-    let translation = ProjectTranslation(try ProjectFixture(Self.sharedTmpfs).project())
-    let node = ComposeProjectNode([
-      "status": ["nodeInfo": ["kubeletVersion": .string("v1.36.0+keelson-" + version)]]
-    ])
-    #expect(translation.volumeOptionFindings(on: [node]).map(\.isError) == errors)
-  }
-
   @Test func `a workload of an earlier release keeps its pod template`() throws {
     let project = try ProjectFixture(Self.sharedTmpfs).project()
     var earlier = ProjectTranslation(project)
     earlier.project.services[0].omitsOptionalAnnotations = true
     let workload = earlier.workload(of: earlier.project.services[0])
     #expect(!workload.hasOptionalPodAnnotations)
-    #expect(earlier.volumeOptionFindings(on: []).map(\.isError) == [false])
+    #expect(earlier.volumeOptionWarnings.map(\.isError) == [false])
     var inventory = ProjectInventory(project: "shop")
     let jobs = try #require(inventory.collections.first { $0.kind == "Job" })
     inventory.addObjects([workload], of: jobs)

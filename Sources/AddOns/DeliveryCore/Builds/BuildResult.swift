@@ -13,8 +13,8 @@ public struct BuildResult: Sendable {
     (self.image, self.port, self.hasVolume) = (image, port, hasVolume)
   }
 
-  /// Parses a termination message. A Job created by an earlier Keelson release reports only the
-  /// image reference, not JSON.
+  /// Parses a termination message. Stored format: a Job may report only the image reference, not
+  /// JSON.
   public init(_ message: String) {
     let json = (try? JSONValue(parsing: Bytes(message))) ?? .null
     self.init(

@@ -11,7 +11,7 @@ public struct BuildToolsImage: Hashable, Sendable {
   let nodes: [String]
   /// The URL of a mirror from which builds pull Docker Hub images.
   let mirror: String?
-  /// The name of the Keelson executable in the image; nil if an earlier release built the image.
+  /// The name of the Keelson executable in the image. Stored format: the ConfigMap may lack it.
   public let program: String?
 
   public static let outdated =

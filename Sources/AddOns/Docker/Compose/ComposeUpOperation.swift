@@ -101,7 +101,7 @@ public struct ComposeUpOperation: Sendable {
     for service in project.services { try await validateWithDryRun(service) }
     translation = try await projectClient.mountImageVolumes(
       ImageSettingsResolver(translation, in: inventory, recreates: recreates))
-    try await projectClient.checkVolumeOptions(of: translation)
+    projectClient.reportVolumeOptionWarnings(of: translation)
     let recreated = project.services.filter { !isKept($0) }.map(\.name)
     translation.enableStableIdentity { recreated.contains($0.name) }
     let advice = "use --force-recreate on a node with Keelson 0.1.14 or later"
@@ -444,6 +444,6 @@ extension Service {
   fileprivate var noHealthCheckError: ComposeFinding {
     field.error(
       "another service waits for it to be healthy, but it has no health check; add `healthcheck`, "
-        + "or use --force-recreate if an earlier release ignored the image's HEALTHCHECK")
+        + "or use --force-recreate if the container lacks the image's HEALTHCHECK")
   }
 }

@@ -23,9 +23,9 @@ extension ProjectClient {
     findings += try await volumeFindings(of: translation)
     findings += try await platformFindings(of: translation.project.services, on: translation.node)
     for service in translation.project.services {
-      if translation.node?.supportsContainerOptions != true {
+      if translation.node == nil {
         findings += service.singleNodeFields.map {
-          $0.error("needs a node with Keelson 0.1.13 or later; select one with --node")
+          $0.error("needs all services on one node; select one with --node")
         }
       }
       guard let name = service.runtimeClass else { continue }
@@ -70,14 +70,8 @@ extension ProjectClient {
     return services.compactMap { $0.platformFinding(on: nodes) }
   }
 
-  /// Fails if a node that can run the services would ignore a setting of their mounts.
-  func checkVolumeOptions(of translation: ProjectTranslation) async throws {
-    guard translation.hasVolumeOptions else { return }
-    let nodes = try await listIfPermitted("/api/v1/nodes").map(ComposeProjectNode.init)
-    for finding in translation.volumeOptionFindings(on: translation.node.map { [$0] } ?? nodes) {
-      if finding.isError { throw finding }
-      report("warning: \(finding)")
-    }
+  func reportVolumeOptionWarnings(of translation: ProjectTranslation) {
+    for finding in translation.volumeOptionWarnings { report("warning: \(finding)") }
   }
 
   private func bindMountFindings(_ translation: ProjectTranslation) -> [ComposeFinding] {

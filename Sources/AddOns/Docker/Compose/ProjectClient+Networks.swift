@@ -18,8 +18,7 @@ extension ProjectClient {
     }
     translation.applySettings(of: networks)
     let membership = NetworkMembership(
-      translation, namespace: try await client.get(namespace.path) ?? .null,
-      workloads: try await workloads())
+      translation, namespace: try await client.get(namespace.path) ?? .null)
     return membership.findings(among: networks, isSwarm: false)
   }
 
@@ -29,10 +28,8 @@ extension ProjectClient {
     -> [ComposeFinding]
   {
     var found = try await client.get(namespace.path) ?? .null
-    let existing = try await workloads()
     let sysctls = DockerCompatibility.unsafeSysctlsLabel
-    var patch = NetworkMembership(translation, namespace: found, workloads: existing)
-      .namespacePatch(isSwarm: false)
+    var patch = NetworkMembership(translation, namespace: found).namespacePatch(isSwarm: false)
     if found.label(sysctls) == nil, translation.project.services.contains(where: \.hasSysctls) {
       patch = (patch ?? [:]).merging(["metadata": ["labels": [sysctls: "true"]]])
     }
@@ -42,14 +39,13 @@ extension ProjectClient {
       }
     }
     translation.allowsUnsafeSysctls = found.label(sysctls) == "true"
-    return NetworkMembership(translation, namespace: found, workloads: existing)
-      .missingLabelFindings
+    return NetworkMembership(translation, namespace: found).missingLabelFindings
   }
 
   /// Makes the namespace of a Swarm service a member of the service's networks.
   func joinNetworks(ofSwarmService translation: ProjectTranslation) async throws {
     let found = try await client.get(namespace.path) ?? .null
-    let membership = NetworkMembership(translation, namespace: found, workloads: [])
+    let membership = NetworkMembership(translation, namespace: found)
     guard let patch = membership.namespacePatch(isSwarm: true) else { return }
     try await client.patch(namespace.path, merging: patch)
   }

@@ -46,7 +46,7 @@ extension SwarmSession {
       if finding.isError { throw finding }
       warn("warning: \(finding)")
     }
-    try await projectClient.checkVolumeOptions(of: plan.translation)
+    projectClient.reportVolumeOptionWarnings(of: plan.translation)
     if plan.translation.sharesMemory { try await projectClient.allowPodSharing() }
     try await projectClient.apply(plan.workload, dryRun: true)
   }

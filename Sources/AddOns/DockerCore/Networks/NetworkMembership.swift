@@ -8,18 +8,11 @@ public struct NetworkMembership: Sendable {
   private let translation: ProjectTranslation
   /// The project's namespace, or null if it does not exist.
   private let namespace: JSONValue
-  private let workloads: [JSONValue]
   private var project: Project { translation.project }
 
-  public init(_ translation: ProjectTranslation, namespace: JSONValue, workloads: [ServiceWorkload])
-  {
-    self.init(translation, namespace: namespace, workloadObjects: workloads.map(\.object))
-  }
-
-  init(_ translation: ProjectTranslation, namespace: JSONValue, workloadObjects: [JSONValue]) {
+  public init(_ translation: ProjectTranslation, namespace: JSONValue) {
     self.translation = translation
     self.namespace = namespace
-    workloads = workloadObjects
   }
 
   /// Returns the findings for external networks that are missing, or that accept only Swarm
@@ -28,14 +21,14 @@ public struct NetworkMembership: Sendable {
     project.networks.filter(\.isExternal).compactMap { network in
       let name = ComposeMetadata.sharedNetworkName(project.dockerName(of: network))
       guard let found = networks.first(where: { $0.name == name }) else {
-        return finding(
+        return network.field.error(
           "network \(name) is declared as external but not found; run `keelson network "
-            + "create \(name)`, or `up` in the project that declares it", about: network)
+            + "create \(name)`, or `up` in the project that declares it")
       }
       guard found.isSwarmOnly, !isSwarm else { return nil }
-      return finding(
+      return network.field.error(
         "the overlay network \(name) is not attachable; create it with --attachable or "
-          + "`attachable: true`", about: network)
+          + "`attachable: true`")
     }
   }
 
@@ -48,18 +41,8 @@ public struct NetworkMembership: Sendable {
       let message =
         "other projects on this network are unreachable until an administrator runs "
         + "`kubectl label --overwrite namespace \(translation.namespace) \(label)=\(key)`"
-      return network.isExternal ? finding(message, about: network) : network.field.warning(message)
+      return network.isExternal ? network.field.error(message) : network.field.warning(message)
     }
-  }
-
-  /// Returns an error, or a warning if an earlier release has started services on the network.
-  /// Those releases accepted any external network, and did not label the namespace.
-  private func finding(_ message: String, about network: ServiceNetwork) -> ComposeFinding {
-    let isLabeled = namespaceLabels.values.contains(KubernetesNames.dnsLabel(network.firstKey))
-    let isInUse = workloads.contains {
-      $0.at("spec", "template").label(ComposeMetadata.networkLabel(network.key)) != nil
-    }
-    return isInUse && !isLabeled ? network.field.warning(message) : network.field.error(message)
   }
 
   private var namespaceLabels: [String: String] {

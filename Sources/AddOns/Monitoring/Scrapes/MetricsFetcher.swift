@@ -36,12 +36,7 @@ final class MetricsFetcher {
     switch target.source {
     case .builtIn(let name): builtInPages[name]?(completion)
     case .apiServer(let path):
-      fetchThroughAPIServer(path, timeout: target.settings.effectiveTimeout) { outcome in
-        guard target.settings.allowsNotFound, case .failure(.status(.notFound, _)) = outcome else {
-          return completion(outcome)
-        }
-        completion(.success(ScrapeResponse(Bytes())))
-      }
+      fetchThroughAPIServer(path, timeout: target.settings.effectiveTimeout, completion)
     case .url(let url):
       do {
         connection = try connection ?? connect(to: url, target.settings)

@@ -6,8 +6,6 @@ extension ScrapeTarget {
     var settings = ScrapeSettings(interval: interval)
     // Dashboards find a node's instance by `nodename`, but a node need not be named after its host.
     settings.metricRelabelings = unameRelabelings
-    // Node agents and API servers of earlier releases do not have the endpoint.
-    settings.allowsNotFound = true
     return ScrapeTarget(
       pool: "node-exporter",
       source: .apiServer(path: "/api/v1/nodes/\(node)/proxy/metrics/node-exporter"),

@@ -108,8 +108,6 @@ public struct ScrapeSettings: Equatable, Sendable {
   /// that one of them cannot make its scrapes fail. The series limit still applies.
   public var limitsSamples = true
   public var metricRelabelings: [Relabeling] = []
-  /// Whether the status 404 from the API server counts as a response without samples.
-  public var allowsNotFound = false
   public var authorization: String?
   public var tls = ScrapeTLS()
 

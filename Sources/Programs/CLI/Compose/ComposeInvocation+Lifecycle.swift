@@ -25,9 +25,7 @@ extension ComposeInvocation {
     let (access, workloads) = try await selectedWorkloads()
     for workload in workloads {
       // `unpause` does not rely on the annotation alone, which a lost connection can leave unset.
-      // The pod supervisors of earlier releases would reject the request.
-      for container in workload.currentContainers
-      where container.isRunning && (isPaused || container.isPaused || workload.identity != nil) {
+      for container in workload.currentContainers where container.isRunning {
         try await access.setPaused(isPaused, container)
       }
     }

@@ -30,7 +30,7 @@ public struct FileMount: Sendable {
     owner = requestsOwner ? (user ?? 0, group ?? 0) : nil
   }
 
-  /// The mode in a pod of an earlier release, which could not set the owner.
+  /// The mode in a stored workload that lacks the annotation for the owner.
   var modeWithoutOwner: Int { (requestedMode ?? 0o444) | (requestsOwner ? 0o444 : 0) }
 }
 

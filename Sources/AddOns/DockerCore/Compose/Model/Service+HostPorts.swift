@@ -6,8 +6,8 @@ import Objects
 // Each published port has a fixed host port, a host port that the node allocates for each replica,
 // or a node port.
 extension Service {
-  /// Returns whether the node allocates the host port. The containers of an earlier release, which
-  /// have no stable identity, keep their node port or the first port of their range.
+  /// Returns whether the node allocates the host port. Stored workloads without a stable identity
+  /// keep their node port or the first port of their range.
   func isAllocatedByNode(_ port: ComposePort) -> Bool {
     guard port.published == nil else { return port.isRange && hasStableIdentity }
     // A node port cannot be restricted to one address.

@@ -29,19 +29,20 @@ public struct Service: Sendable {
   public var hasSysctls: Bool { field["sysctls"]?.members.isEmpty == false }
   /// The image's settings, or nil if they are not known or not applied.
   var imageReport: InspectedImageSettings?
-  /// Whether the service stays a Deployment instead of becoming a Job, because an earlier Keelson
-  /// release created it as a Deployment.
+  /// Whether the service stays a Deployment instead of becoming a Job, because its stored workload
+  /// is one. Replacing the container would delete its files.
   var keepsDeployment = false
   /// Whether each replica keeps its number, ID and hostname when its pod is replaced. False in
-  /// generated manifests, and for the containers of an earlier release until they are recreated.
+  /// generated manifests, and for stored workloads without an identity until they are recreated.
   var hasStableIdentity = false
   /// Whether the ports without a host port and a host IP become node ports.
   public var prefersNodePorts = false
   /// Whether `--force-recreate` does not apply, as for a dependency of the named services.
   public var isExemptFromForcedRecreation = false
   let hooks: ServiceHooks
-  /// Whether the pods lack `ServicePodVolumes.optionalAnnotations`, because an earlier Keelson
-  /// release created the workload and its settings have not changed.
+  /// Whether the pods lack `ServicePodVolumes.optionalAnnotations`, because the stored workload
+  /// lacks them and its settings have not changed. Adding them would replace the containers and
+  /// delete their files.
   var omitsOptionalAnnotations = false
   /// Whether the container's program starts only when a client attaches.
   public var awaitsAttach = false
@@ -69,7 +70,8 @@ public struct Service: Sendable {
   /// the replica count or on other services.
   var configurationDigest: String { digest(without: ["build", "pull_policy"]) }
 
-  /// The digests that identify this configuration. Earlier releases included more settings.
+  /// The digests that identify this configuration. Stored format: a digest may include more
+  /// settings.
   var configurationDigests: [String] { [configurationDigest, digest(without: [])] }
 
   private func digest(without keys: [String]) -> String {

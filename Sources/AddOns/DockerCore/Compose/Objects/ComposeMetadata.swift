@@ -52,7 +52,8 @@ public enum ComposeMetadata {
   static let outdated = "compose.keelson.dev/outdated"
   /// The annotation of a workload of `compose run`, with the name of the original service.
   static let oneOff = "compose.keelson.dev/one-off"
-  /// The label of an anonymous volume's claim. It names the service; older releases left it empty.
+  /// The label of an anonymous volume's claim. It names the service. Stored format: it may be
+  /// empty.
   static let anonymous = "compose.keelson.dev/anonymous"
   /// The annotation of a claim that has a directory for each replica.
   static let replicaDirectories = "compose.keelson.dev/replica-directories"

@@ -12,7 +12,6 @@ extension ProjectTranslation {
   /// Gives the selected services a stable identity. That changes their pods, so the caller must not
   /// select a service whose existing containers have none and are to be kept.
   public mutating func enableStableIdentity(where selects: (Service) -> Bool) {
-    guard node?.supportsIdentityAndVolumeOptions != false else { return }
     for (index, service) in project.services.enumerated() where selects(service) {
       project.services[index].hasStableIdentity = true
     }

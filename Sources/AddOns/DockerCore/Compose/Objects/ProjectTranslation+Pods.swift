@@ -79,8 +79,8 @@ extension ProjectTranslation {
   }
 
   /// Returns the workload with the settings that `exec`, `run` and `stop` need. These settings do
-  /// not affect the workload's version label, so that adding them does not replace containers that
-  /// an earlier Keelson release started.
+  /// not affect the workload's version label, so that adding them to a stored workload does not
+  /// replace its containers.
   public func workloadWithExecAndStopSettings(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]
@@ -91,7 +91,7 @@ extension ProjectTranslation {
       "stdinOnce": .trueOrNull(service.awaitsAttach),
     ])
     var template: JSONValue = ["spec": ["containers": [changed]]]
-    if node?.supportsContainerOptions == true {
+    if node != nil {
       let annotations: JSONValue = [DockerCompatibility.keepFilesAnnotation: .string(filesName)]
       template = template.merging(["metadata": ["annotations": annotations]])
     }

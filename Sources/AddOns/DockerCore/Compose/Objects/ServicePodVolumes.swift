@@ -9,7 +9,7 @@ struct ServicePodVolumes {
   private(set) var mounts: [JSONValue] = []
   private var annotationEntries: [String: [String]] = [:]
 
-  /// The pod annotations that are not worth replacing an earlier release's containers for.
+  /// The pod annotations that are not worth replacing the containers of a stored workload for.
   static let optionalAnnotations = [
     DockerCompatibility.containerVolumesAnnotation, DockerCompatibility.fileOwnersAnnotation,
     DockerCompatibility.sharedVolumesAnnotation, DockerCompatibility.unsetVariablesAnnotation,

@@ -22,7 +22,7 @@ public struct BuiltImages: Sendable {
 
   /// The image of a build. A build is identified by its settings, not by the files of its context.
   public subscript(build: ComposeBuildSettings) -> String? {
-    // Earlier releases ignored labels.
+    // Stored format: a key may omit the labels.
     (references[Self.key(of: build, withLabels: true)] ?? references[Self.key(of: build)])?.string
   }
 

@@ -81,8 +81,8 @@ extension JSONValue {
     return names.contains { KubernetesNames.dnsLabel($0) == name }
   }
 
-  /// The service that owns this claim, if it is an anonymous volume. Older releases recorded the
-  /// service only in the claim's name.
+  /// The service that owns this claim, if it is an anonymous volume. Stored format: the service may
+  /// be recorded only in the claim's name.
   fileprivate var anonymousVolumeOwner: String? {
     label(ComposeMetadata.anonymous).map {
       $0.isEmpty ? String(name.split(atLast: "-")?.before ?? "") : $0

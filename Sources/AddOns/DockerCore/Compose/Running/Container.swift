@@ -32,7 +32,7 @@ public struct Container: Hashable, Sendable {
   /// The runtime's ID, which differs for each run.
   let runtimeID: String
   public let isPaused: Bool
-  /// The pod's index among the replicas, starting at 0. Pods of earlier releases may have none.
+  /// The pod's index among the replicas, starting at 0. Nil if the pods are not indexed.
   let index: Int?
   /// The number of earlier replicas that had this index.
   let generation: UInt32
@@ -140,12 +140,6 @@ public struct Container: Hashable, Sendable {
 
   public var allowsAnyUser: Bool {
     spec.env.contains { $0.name == DockerCompatibility.anyUserVariable }
-  }
-
-  /// Whether the container runs without the host ports that it requested, as on an older node.
-  var lacksHostPorts: Bool {
-    isRunning && allocatedPorts.isEmpty
-      && spec.env.contains { $0.name == DockerCompatibility.hostPortsVariable }
   }
 
   public var exitCode: Int? { if case .exited(let code) = state { code } else { nil } }

@@ -76,8 +76,8 @@ public struct ImageSettingsResolver: Sendable {
       let recorded = InspectedImageSettings(workload: workload(of: service))
       var report = inspected[service.image ?? ""] ?? recorded
       var mounted = try applyingImageSettings(report, in: service)
-      // Earlier releases ignored the image's health check. Do not replace a running container only
-      // to add that check.
+      // Stored format: a workload may lack the image's health check. Do not replace a running
+      // container only to add that check.
       report?.healthCheck = .null
       let unchecked = try applyingImageSettings(report, in: service)
       if recorded?.healthCheck.isNull != false, !willKeepRunningPod(mounted),
@@ -99,7 +99,8 @@ public struct ImageSettingsResolver: Sendable {
         !willKeepRunningPod(mounted),
         let pod = runningPod(of: service)
       {
-        // An older release started this container, and replacing it would delete the data.
+        // Stored format: the workload has no volume at the path, so replacing its container would
+        // delete the data.
         let message =
           "the data in \(added) exists only in the running container; save it with `kubectl cp -n "
           + "\(translation.namespace) \(pod):PATH DIR`, "
@@ -163,8 +164,8 @@ public struct ImageSettingsResolver: Sendable {
     }
     for (index, mount) in mounted.mounts.enumerated() {
       guard var volume = mount.volume, volume.owner != nil else { continue }
-      // A claim from an older release or from a manifest has its data in the root directory, not in
-      // a directory for each replica.
+      // A claim without the annotation, such as one from a manifest, has its data in the root
+      // directory, not in a directory for each replica.
       let claim = inventory.objects[inventory.claimReference(of: volume)]
       volume.hasReplicaDirectories =
         claim.map { $0.annotation(ComposeMetadata.replicaDirectories) != nil } ?? true

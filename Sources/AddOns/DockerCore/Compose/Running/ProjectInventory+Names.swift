@@ -33,8 +33,7 @@ extension ProjectInventory {
     }
   }
 
-  /// Returns the merge patches that add the original volume names to claims that an older release
-  /// created.
+  /// Returns the merge patches that add the original volume names to stored claims that lack them.
   public func volumeNamePatches(for translation: ProjectTranslation) -> [(
     APIObjectReference, JSONValue
   )] {

@@ -22,9 +22,8 @@ extension ProjectTranslation {
   public func portConflicts(holder: String, isInUse: (ComposePort) -> Bool) -> [ComposeFinding] {
     project.services.filter { $0.replicas > 0 }.flatMap { service in
       service.ports.compactMap { port in
-        // The node skips the used ports of a range. An older node uses the first port.
-        guard !port.isRange || node?.supportsIdentityAndVolumeOptions == false,
-          let number = port.published, isInUse(port)
+        // The node skips the used ports of a range.
+        guard !port.isRange, let number = port.published, isInUse(port)
         else { return nil }
         return service.field["ports"]?.error(
           "port \(number) is already in use by \(holder); choose another port")

@@ -69,11 +69,6 @@ public struct ServiceWaitCondition: Sendable {
         && !$0.isTerminating
     }
     if replicas == 0 { return .reached("scaled to 0") }
-    if condition != .completed, let container = own.first(where: \.lacksHostPorts) {
-      return .failed(
-        "node \(container.node) has not allocated the host ports; upgrade the cluster to Keelson "
-          + "0.1.14 or later, or specify one host port for each port")
-    }
     let met = own.filter(isMetByContainer)
     if met.count >= replicas {
       let exited = condition == .healthy ? met.count(where: \.isFinished) : 0

@@ -8,8 +8,8 @@ extension ServiceWorkload {
   /// The name of the service in the Compose file, also for a container of `compose run`.
   public var serviceName: String { object.annotation(ComposeMetadata.oneOff) ?? name }
 
-  /// The random name from which the containers' IDs are derived. It is nil if an earlier release
-  /// created them.
+  /// The random name from which the containers' IDs are derived. It is nil if the stored workload
+  /// has none.
   public var identity: String? {
     object.at("spec", "template").annotation(DockerCompatibility.identityAnnotation)
   }

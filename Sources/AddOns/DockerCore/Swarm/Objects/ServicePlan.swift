@@ -51,7 +51,7 @@ public struct ServicePlan: Sendable {
     try checkExternalNetworks(in: state)
     if var old = existing?.spec, existing?.object.hasOptionalPodAnnotations == false {
       old.replicas = spec.replicas
-      // Earlier releases did not mark shared volumes.
+      // Stored format: a spec may lack the marks of shared volumes.
       let key = ComposeField.sharedVolumeKey
       for name in spec.volumeNames where spec.definitions.at("volumes", name, key) == true {
         old.definitions[at: "volumes"][key: name][key: key] = true
@@ -76,8 +76,7 @@ public struct ServicePlan: Sendable {
     // Outside a stack, `--network` creates a missing network.
     guard spec.stack != nil else { return }
     let namespace = state.namespaces.first { $0.name == spec.namespace } ?? .null
-    let workloads = state.services.filter { $0.spec.stack == spec.stack }.map(\.object)
-    warnings = NetworkMembership(translation, namespace: namespace, workloadObjects: workloads)
+    warnings = NetworkMembership(translation, namespace: namespace)
       .findings(among: state.networks, isSwarm: true)
     if let error = warnings.first(where: \.isError) { throw error }
   }
