@@ -119,17 +119,6 @@ private func key(_ name: String) -> ObjectKey {
     #expect(members() == ["a2"])
   }
 
-  @Test mutating func `no Service joins another until the last node is upgraded`() {
-    let (node, path) = (ObjectKey(.node, name: "n1"), ["status", "nodeInfo", "kubeletVersion"])
-    world.create(["apiVersion": "v1", "kind": "Node", "metadata": ["name": "n1"]])
-    world.edit(node, path, "v1.36.0+keelson-0.1.9")
-    expose("a1", port: 1)
-    expose("a2", port: 2)
-    #expect(members() == ["a1"])
-    world.edit(node, path, .string(KubernetesVersion.full))
-    #expect(members() == ["a1", "a2"])
-  }
-
   @Test(arguments: 0..<30 as Range<UInt64>)
   mutating func `random changes end without conflicts or leaked addresses`(seed: UInt64) throws {
     world = try Self.makeWorld(seed: seed)

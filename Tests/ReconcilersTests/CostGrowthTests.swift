@@ -276,7 +276,7 @@ import Testing
         try scenario.applyAsUser(.create(.ingress, ingress.object ?? JSONObject()))
         scenario.runUntilIdle()
         let revision = JSONValue.number(JSONNumber(scenario.revision))
-        scenario.put(.actualIngress("edge"), ["revision": revision, "filters": true])
+        scenario.put(.actualIngress("edge"), ["revision": revision])
         scenario.runUntilIdle()
       }
       let own: JSONValue = [

@@ -72,17 +72,6 @@ private func container(_ name: String, cards: Int, isSidecar: Bool = false) -> J
     #expect(node(of: "q") == "n1" && scenario.rejections.isEmpty)
   }
 
-  @Test mutating func `no claim is generated until the last node is upgraded`() throws {
-    let path = ["status", "nodeInfo", "kubeletVersion"]
-    try createClass()
-    scenario.put(nodeObject("n2").setting(path, "v1.36.0+keelson-0.1.9"))
-    submit("p")
-    #expect(node(of: "p") == "" && claimCount == 0)
-    scenario.put(nodeObject("n2").setting(path, .string(KubernetesVersion.full)))
-    scenario.runUntilIdle()
-    #expect(node(of: "p") == "n1")
-  }
-
   @Test mutating func `a node with a device plugin needs no claim`() throws {
     try createClass()
     addDevicePluginToSecondNode()

@@ -274,7 +274,7 @@ import Testing
     }
   }
 
-  @Test func `an older node fails the requests for which it lacks a restriction`() {
+  @Test func `a rate limit is stored with the marker that nodes expect`() {
     let stored = JSONValue.object(translate(["limit-rps": "5"]).record.json)
     #expect(stored["policy"]?["filters"]?[0]?[0]?.string == "version_2")
   }

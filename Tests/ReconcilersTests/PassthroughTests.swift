@@ -57,13 +57,12 @@ import Testing
     #expect(translate(tls: [["hosts": ["b.test"], "secretName": "absent"]]).problems.count == 1)
   }
 
-  @Test func `is stored with filters that older nodes do not have`() {
+  @Test func `is stored with its markers`() {
     let record = translate().record
     #expect(IngressRecord(.object(record.json)) == record)
     let filters = record.json["policy"]?["filters"]
     #expect(filters?[0]?[0]?.string == "version_2" && filters?[1]?[0]?.string == "passthrough")
     #expect(record.json["routes"]?[0]?["backend"] == nil)
-    #expect(record.policy.version == 3)
   }
 
   @Test(arguments: [

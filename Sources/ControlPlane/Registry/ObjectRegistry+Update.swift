@@ -77,8 +77,8 @@ extension ObjectRegistry {
   private static func normalizedVersions(
     _ current: JSONObject, _ json: JSONObject, keepsSpec: Bool, _ kind: Kind, _ rules: KindRules
   ) -> (before: JSONObject, desired: JSONObject) {
-    // Apply the current defaults to the old object, and drop the empty fields that earlier releases
-    // stored, so that these do not count as changes.
+    // Apply the current defaults to the old object, and drop the empty fields that stored objects
+    // may have, so that these do not count as changes.
     var before = current
     rules.defaults(&before)
     before = before.inSerializedForm(of: kind)
@@ -91,7 +91,8 @@ extension ObjectRegistry {
     } else {
       desired = withDefaults(json, replacing: current, kind, rules)
     }
-    // An older release stored values as they were spelled. Normalizing them is not a change either.
+    // Stored format: values may have their original spelling. Normalizing them is not a change
+    // either.
     guard let type = Schema.kubernetes.type(of: kind),
       case let normalized = type.canonicalized(before), normalized != before
     else { return (before, desired) }

@@ -96,7 +96,7 @@ public enum TransactionValidator {
     do throws(WriteRejection) {
       try FieldTypeCheck.check(object, of: key.kind)
     } catch {
-      // An invalid object that an earlier release stored must remain deletable.
+      // An invalid object that is already stored must remain deletable.
       if let old = view[key], (try? FieldTypeCheck.check(old.json, of: key.kind)) == nil { return }
       throw error
     }

@@ -129,17 +129,6 @@ class TwoNodes(lab.Case):
         self.delete(names["n1"])
         self.assertEqual(len(self.output("three")), 2)
 
-    def test_a_pod_waits_until_the_last_node_is_upgraded(self):
-        self.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "earlier"}})
-        try:
-            self.patch("earlier/status", {"status": {"nodeInfo": {"kubeletVersion": "v1.36.0+keelson-0.1.9"}}}, "nodes")
-            lab.until(lambda: "0.1.9" in self.kubectl("get", "node", "earlier").stdout, "the node's version")
-            self.create(requesting("early", 1))
-            self.wait_pending("early", "until all nodes are upgraded, including node/earlier")
-        finally:
-            self.delete("earlier", "nodes")
-        self.assertEqual(self.output("early"), ["CARD_x=container-0-request-0"])
-
     def test_a_quota_counts_each_device_once_and_delays_a_pod(self):
         names = [f"requests.{RESOURCE}", f"requests.{IMPLICIT}", "card.deviceclass.resource.k8s.io/devices"]
         self.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "cards"}, "spec": {"hard": dict.fromkeys(names, "2")}})

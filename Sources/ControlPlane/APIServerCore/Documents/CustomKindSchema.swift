@@ -60,8 +60,8 @@ struct CustomKindSchema {
     return fields
   }
 
-  /// Keywords that an older release could store in CRDs. Any of them would make kubectl reject the
-  /// entire document.
+  /// Keywords that stored CRDs may have although validation rejects them. Any of them would make
+  /// kubectl reject the entire document.
   private static let unsupported: Set = [
     "id", "$schema", "$ref", "additionalItems", "patternProperties", "definitions", "dependencies",
   ]

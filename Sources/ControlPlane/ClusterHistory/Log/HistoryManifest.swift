@@ -21,7 +21,7 @@ struct HistoryManifest: Equatable, Sendable {
   /// A time at which the store had no change after `revision`.
   var time: WallTime
   /// The union of all namespaces' gaps, in ascending order and without overlaps. Other API servers
-  /// and earlier releases use only these gaps, not the per-namespace ones.
+  /// use only these gaps, not the per-namespace ones.
   var gaps: [HistoryGap]
   /// The first gap of each namespace whose changes have expired earlier than those of others. The
   /// name is empty for cluster-scoped objects.

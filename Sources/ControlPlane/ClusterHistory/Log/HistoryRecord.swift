@@ -32,7 +32,7 @@ struct HistoryRecord: Equatable, Sendable {
   var body = Bytes()
 
   /// The origin of a version that differs from the previous one only in its `UndoStatusFields` or
-  /// its field managers. It is also marked as observed, so that earlier releases do not list it.
+  /// its field managers. It is also marked as observed, because the stored format requires that.
   static let statusOrigin = WriteOrigin(storeUser: Bytes(), client: "controller/status")
 
   private static let observedBit: UInt8 = 0x80

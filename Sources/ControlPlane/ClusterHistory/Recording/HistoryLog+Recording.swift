@@ -7,7 +7,7 @@ extension HistoryLog {
   /// Records a watch event, unless it leaves the object's desired state unchanged.
   mutating func record(_ event: Event, now: WallTime) throws(HistoryError) {
     guard let stored = event.kv else { return }
-    // etcd and earlier releases of the store send neither the time nor the origin.
+    // Events from etcd, and stored revisions without a time, have neither time nor origin.
     let time = event.wallMilliseconds > 0 ? WallTime(milliseconds: event.wallMilliseconds) : now
     if let gap = manifest.gaps.last, gap.through == manifest.revision, time < gap.end {
       manifest.gaps[manifest.gaps.count - 1].end = time

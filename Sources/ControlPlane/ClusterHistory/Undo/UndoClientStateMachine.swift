@@ -123,7 +123,7 @@ public struct UndoClientStateMachine: Sendable {
     let changed = plan.steps.map { "\($0.title): a webhook or another client has changed it again" }
     let waiting =
       plan.deferred.map { "\($0.title): it is updated only after its claim is bound" }
-      + (options.waitsUntilReady ? plan.unready ?? [] : [])
+      + (options.waitsUntilReady ? plan.unready : [])
     let canImprove = plan.problems.allSatisfy { hasWritten && approved.problems.contains($0) }
     guard changed.isEmpty, !waiting.isEmpty, canImprove, now < deadline else {
       return finishEffect(changed + waiting)

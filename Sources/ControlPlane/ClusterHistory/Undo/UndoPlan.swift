@@ -20,13 +20,8 @@ public struct UndoPlan: Equatable, Sendable {
   public internal(set) var problems: [String] = []
   /// The objects whose deletion must finish first.
   public internal(set) var terminating: [String] = []
-  /// Messages about workloads and claims that are less ready than before the changes. Nil if the
-  /// plan comes from an API server of an earlier release, which checks neither readiness nor
-  /// deleted volumes.
-  public internal(set) var unready: [String]?
-  /// The API paths of the claims that receive the data of a deleted volume. Only clients of earlier
-  /// releases use this.
-  var recovering: [String] = []
+  /// Messages about workloads and claims that are less ready than before the changes.
+  public internal(set) var unready: [String] = []
   /// The predicted effects, if the request has `forecast=true`.
   var forecast = JSONValue.null
   /// Whether the forecast has a rejected write, or a problem for a workload that was ready.
@@ -49,8 +44,8 @@ public struct UndoPlan: Equatable, Sendable {
       "id": .number(id), "tag": .string(clientName), "until": .number(until),
       "steps": .array(steps.map(\.json)), "deferred": .array(deferred.map(\.json)),
       "conflicts": .strings(conflicts), "notes": .strings(notes), "problems": .strings(problems),
-      "terminating": .strings(terminating), "unready": .strings(unready ?? []),
-      "recovering": .strings(recovering), "forecast": forecast,
+      "terminating": .strings(terminating), "unready": .strings(unready),
+      "forecast": forecast,
       "predictsFailure": .bool(predictsFailure),
     ]
   }
@@ -69,8 +64,7 @@ extension UndoPlan {
     func stringList(_ name: String) -> [String] { json[name]?.array?.compactMap(\.string) ?? [] }
     (conflicts, problems) = (stringList("conflicts"), stringList("problems"))
     notes = stringList("notes")
-    (terminating, recovering) = (stringList("terminating"), stringList("recovering"))
-    unready = json["unready"]?.array?.compactMap(\.string)
+    (terminating, unready) = (stringList("terminating"), stringList("unready"))
     (forecast, predictsFailure) = (json["forecast"] ?? .null, json["predictsFailure"] == true)
   }
 }

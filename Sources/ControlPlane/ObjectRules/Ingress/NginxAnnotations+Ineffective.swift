@@ -17,7 +17,7 @@ extension NginxAnnotations {
   ///
   /// ingress-nginx denies all requests if a list of source ranges is empty. However, it reads
   /// `whitelist-source-range` only if that has a value and `allowlist-source-range` has none. A
-  /// class with Keelson's own defaults ignores all empty values, as earlier releases did.
+  /// class with Keelson's own defaults ignores all empty values.
   mutating func checkEmptyRestrictions(in own: [String: String]) {
     let prefix = AnnotationReader.prefix
     let usesWhiteList =

@@ -85,7 +85,7 @@ extension Validator {
         }
         validator.forEach(list, Array(zip(new, old))) {
           $0.validateResize(container: $1.0, of: list, replacing: $1.1)
-          // A policy that an earlier release accepted must not prevent a resize.
+          // An invalid policy that is already stored must not prevent a resize.
           guard $1.0.resizePolicy != $1.1.resizePolicy else { return }
           $0.validateResizePolicy(of: $1.0)
           $0.validateResizeRestarts(of: $1.0, in: list, of: spec)

@@ -93,8 +93,8 @@ public struct RequestFilter: Sendable {
 }
 
 extension LabelSelector {
-  /// A missing selector matches everything. So does an invalid one, which only an older release can
-  /// have stored: an admission check must not be skipped because its selector is broken.
+  /// A missing selector matches everything. So does an invalid one, which a stored object may have:
+  /// an admission check must not be skipped because its selector is broken.
   init(admissionSelector json: JSONValue?) {
     self = json?.object == nil ? .everything : (try? LabelSelector(json: json)) ?? .everything
   }

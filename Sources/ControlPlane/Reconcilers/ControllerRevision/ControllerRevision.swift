@@ -55,8 +55,8 @@ struct ControllerRevision {
   static func revisionData(to template: CoreV1.PodTemplateSpec) -> JSONObject? {
     // `kubectl rollout undo` sends the data as a strategic merge patch. To detect whether there is
     // anything to undo, kubectl compares the data byte for byte with a patch that it generates.
-    // That patch has sorted members, and lacks the empty `creationTimestamp` that earlier releases
-    // stored.
+    // That patch has sorted members, and lacks the empty `creationTimestamp` that stored templates
+    // may have.
     var patch = template
     patch.json["$patch"] = "replace"
     if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }

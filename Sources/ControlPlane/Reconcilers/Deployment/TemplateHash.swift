@@ -64,7 +64,7 @@ enum TemplateHash {
   }
 
   /// Returns the template with sorted fields, and without its hash label, nulls, empty labels and
-  /// annotations, and the empty fields that only earlier releases stored.
+  /// annotations, and the empty fields that stored templates may have.
   static func canonicalJSON(_ template: JSONValue) -> JSONValue {
     guard let object = template.object else { return template }
     var template = CoreV1.PodTemplateSpec(

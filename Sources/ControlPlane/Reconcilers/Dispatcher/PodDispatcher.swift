@@ -135,7 +135,7 @@ public struct PodDispatcher: Reconciler {
       // An unreadable desired pod appears as an empty one, and is written again.
       let previous = existing?.json.isEmpty == false ? existing?.json : nil
       let desired = DesiredPodRecordBuilder(pod, on: node, previous: previous, in: view)
-      // A value that an earlier version encoded differently is not rewritten.
+      // An equivalent stored value with another encoding is not rewritten.
       if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
       let grants = NodeReadGrants(node: node, view: view).missingGrantIntents(for: pod, uid: uid)
       return ReconcilePlan([

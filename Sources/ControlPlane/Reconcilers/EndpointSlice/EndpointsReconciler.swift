@@ -44,8 +44,8 @@ public struct EndpointsReconciler: Reconciler {
     let endpointsKey = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     let old = view[endpointsKey]
     guard let service = view[serviceKey] else {
-      // The registry deletes Endpoints with their Service, but an older release did not. Endpoints
-      // that a user created may be waiting for their Service.
+      // The registry deletes Endpoints with their Service, but the store may hold leftovers.
+      // Endpoints that a user created may be waiting for their Service.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
       return .singleWrite(.delete(old), guards: [.absent(.object(serviceKey))])
     }

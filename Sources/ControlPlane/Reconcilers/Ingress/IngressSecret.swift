@@ -10,8 +10,8 @@ struct IngressSecret {
   private let data: StringMap
 
   private static let encodedBytesMax = 64 << 10
-  /// The maximum total cost of a Secret's password hashes. A node of an earlier release computes
-  /// every hash at each reload, and this limit keeps that within 2 seconds.
+  /// The maximum total cost of a Secret's password hashes. Computing all of them takes at most 2
+  /// seconds.
   private static let passwordCostMax = 2048
 
   init(_ key: ObjectKey, in view: ClusterView) throws(IngressProblem) {

@@ -32,7 +32,6 @@ struct IngressServingNodes {
     record.policy.trustedProxies = readRanges(Self.proxiesAnnotation, of: ingressClass, in: view)
     record.policy.forwarders = readRanges(Self.forwardersAnnotation, of: ingressClass, in: view)
     if !record.policy.forwarders.isEmpty { record.policy.requiresVersion2 = true }
-    let needsFilters = record.needsFilters
     for node in selectNodes(of: ingressClass, for: name, in: view) {
       let stored = view[.desiredIngress(node: node.meta.name, name: name)]
       guard let ports = listenerPorts(of: node, stored: stored) else { continue }
@@ -42,13 +41,6 @@ struct IngressServingNodes {
         let report = view[.actualIngress(node.meta.name)].map({ IngressReport($0.json) }),
         report.revision >= stored.createRevision
       else { continue }
-      let lacksFilters = needsFilters && !report.supportsFilters
-      if lacksFilters || report.version < record.policy.version {
-        addProblem(
-          .notServed, "\(node.title) runs an earlier release that lacks these features; upgrade it")
-        let isRestricted = record.policy.restrictsAccess || !record.listeners.isEmpty
-        if record.policy.requiresVersion2 || lacksFilters && isRestricted { continue }
-      }
       if report.revision < stored.modRevision { isLoaded = false }
       applyReport(report, of: node, about: name)
     }

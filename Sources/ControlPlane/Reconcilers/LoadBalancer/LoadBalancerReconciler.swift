@@ -74,9 +74,7 @@ public struct LoadBalancerReconciler: Reconciler {
       case .allocation(.cloudBalancer, _): [changed.key]
       default: []
       }
-    let affectsAll =
-      settings.usesNodes && Self.affectsNodeAddresses(old, new)
-      || OutdatedNode.isResolved(from: old, to: new)
+    let affectsAll = settings.usesNodes && Self.affectsNodeAddresses(old, new)
     return (keys + (affectsAll ? view.members(of: .loadBalancers).map(\.key) : [])).map(WorkKey.key)
   }
 

@@ -48,8 +48,8 @@ struct LoadBalancerService {
   var sharingKey: Bytes { Bytes(metalLB.sharingKey) }
 
   /// Returns the new `ignoredRequest` for the record of one of the Service's addresses. An upgrade
-  /// must not move an address that is in use, so an annotation that an older release has ignored
-  /// stays ignored until it changes.
+  /// must not move an address that is in use, so an annotation that the stored record has never
+  /// applied stays ignored until it changes.
   func ignoredRequest(in record: LoadBalancerAddressRecord) -> String {
     guard record.service == name else { return "" }
     let requested = metalLB.addresses

@@ -190,7 +190,6 @@ struct PoolAddressAssignment {
       // An address without members counts as in use until its record is deleted.
       guard !shared.members.isEmpty else { return "is in use by the Service \(record.service)" }
       return shared.conflict(for: service)
-        ?? OutdatedNode.first(in: view).map { "cannot be shared \($0.requirement)" }
     }
     let node = view.objects(.node).first { NodeRecord($0.json).addresses.contains(address) }
     return node.map { "is the address of node/\($0.meta.name)" }

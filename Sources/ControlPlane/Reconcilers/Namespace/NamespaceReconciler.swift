@@ -64,7 +64,7 @@ public struct NamespaceReconciler: Reconciler {
         if Self.systemNamespaces.contains(key.name) {
           return ReconcilePlan([Self.createNamespaceStep(key.name)])
         }
-        // Earlier releases left unreadable objects behind when they deleted a namespace.
+        // The store may hold unreadable objects of a deleted namespace.
         return ReconcilePlan(
           view.unreadableObjects(in: key.name).map {
             WriteStep([.remove($0)], guards: [.absent(.object(key))])

@@ -157,8 +157,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     return "Keelson does not enforce this policy on \(named)"
       + (nodes.count > nodesNamedMax ? " and others" : "")
       + ". Possible causes: the node agent has --policy=off; pods run directly on the host, "
-      + "without containers; pods use a bridge and the kernel module br_netfilter is not loaded; "
-      + "or the node agent is an older version"
+      + "without containers; or pods use a bridge and the kernel module br_netfilter is not loaded"
   }
 
   /// Returns an Event if the warning differs from the one stored with the published policy.

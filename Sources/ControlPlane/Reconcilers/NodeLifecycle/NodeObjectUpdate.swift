@@ -87,8 +87,7 @@ struct NodeObjectUpdate {
     return labels.filter { !$0.value.isEmpty }
   }
 
-  /// The step that adds default labels that an earlier version did not set, or nil if none are
-  /// missing.
+  /// The step that adds default labels that the stored Node lacks, or nil if none are missing.
   var labelsStep: WriteStep? {
     guard let report else { return nil }
     let missing = Self.defaultLabels(name, report).filter { node.meta.labels[$0.key] == nil }

@@ -36,7 +36,7 @@ struct PodStatusMerge {
     ] {
       if let value = reported.json[name], !value.isNull { status.json[name] = value }
     }
-    // An older node agent does not report these, and earlier values would no longer be true.
+    // If the report lacks these, earlier values would no longer be true.
     (status.allocatedResources, status.resources) = (
       reported.allocatedResources, reported.resources
     )

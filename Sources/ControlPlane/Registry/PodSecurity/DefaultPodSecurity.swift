@@ -13,7 +13,7 @@ public enum DefaultPodSecurity {
 
   public static func isSet(in view: ClusterView) -> Bool { level(in: view) != .privileged }
 
-  /// An invalid value, which an earlier release may have stored, counts as `restricted`.
+  /// An invalid value, which a stored object may have, counts as `restricted`.
   static func level(in view: ClusterView) -> SecurityStandard.Level {
     view[key]?.meta.labels[label].map { .init(rawValue: $0) ?? .restricted } ?? .privileged
   }

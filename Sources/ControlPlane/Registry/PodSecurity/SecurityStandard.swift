@@ -37,8 +37,8 @@ struct PodSecurityLabels {
 
   static let prefix = "pod-security.kubernetes.io/"
 
-  /// Parses the labels of a namespace. An invalid level, which an earlier release may have stored,
-  /// enforces `restricted` and has no effect in the other modes.
+  /// Parses the labels of a namespace. An invalid level, which a stored object may have, enforces
+  /// `restricted` and has no effect in the other modes.
   init(of namespace: StoredObject?, in view: ClusterView) {
     var labels = namespace?.json.metadata.labels.json ?? JSONObject()
     if labels[Self.prefix + "enforce"] == nil, namespace?.isSystemNamespace == false,

@@ -8,7 +8,7 @@ public struct IngressPolicy: Hashable, Sendable {
   /// The filters that run first, and for all requests to the record's hosts, including those that
   /// match the rules of other records.
   public var hostFilters: [RouteFilter] = []
-  /// The filters that run after those of the route. Older nodes serve the routes without them.
+  /// The filters that run after those of the route.
   public var forwardingFilters: [RouteFilter] = []
   /// Nil unless the class of the Ingress has the defaults of ingress-nginx.
   public var nginx: NginxDefaults?
@@ -24,10 +24,10 @@ public struct IngressPolicy: Hashable, Sendable {
   public var canary: CanaryRule?
   /// The size of the request or response headers that must be accepted, or 0 for the default.
   public var headerBytes: Int64 = 0
-  /// Whether nodes before version 2 of `IngressReport` must fail the record's requests.
+  /// Whether the stored form has the `version_2` marker, which makes nodes run the Lua script for
+  /// all of the record's requests.
   public var requiresVersion2 = false
-  /// Whether the TLS connections for each host go unchanged to the backend of its path `/`. Nodes
-  /// before version 3 fail the record's requests.
+  /// Whether the TLS connections for each host go unchanged to the backend of its path `/`.
   public var usesPassthrough = false
   /// The password hashes for `RouteFilter.basicAuth`, by user name.
   public var users: [String: PasswordHash] = [:]
@@ -74,7 +74,7 @@ public struct IngressPolicy: Hashable, Sendable {
     public var certificates: [IngressRecord.Certificate] { [authority, client].compactMap(\.self) }
   }
 
-  /// The filters that make older nodes fail all requests, because they do not have them.
+  /// The markers that precede the filters in the stored form.
   private static let version2Filter = RouteFilter("version_2", true)
   private static let passthroughFilter = RouteFilter("passthrough", true)
 
@@ -84,14 +84,11 @@ public struct IngressPolicy: Hashable, Sendable {
 
   public var limitsRate: Bool { filters.contains { $0.uses("rate_limit") } }
 
-  /// Whether nodes before version 2 of `IngressReport` would lack any of the settings.
+  /// Whether a setting other than `filters` needs the Lua script.
   public var usesVersion2: Bool {
     requiresVersion2 || !forwardingFilters.isEmpty || !aliases.isEmpty || canary != nil
       || fallbackBackend != nil || upstream.retries != nil
   }
-
-  /// The lowest `IngressReport.version` that has all of the settings.
-  public var version: Int64 { usesPassthrough ? 3 : usesVersion2 ? 2 : 1 }
 
   public var backends: [IngressRoute.Backend] {
     [authBackend, fallbackBackend].compactMap(\.self)
@@ -147,7 +144,7 @@ public struct IngressPolicy: Hashable, Sendable {
     forwarders = json.arrayMember("forwarders").compactMap(\.string).flatMap(\.ranges)
   }
 
-  /// The settings that older nodes do not read. Those with their default value are omitted.
+  /// The stored member `version2`. Those with their default value are omitted.
   private var version2Settings: JSONObject {
     func list(_ items: [JSONValue]) -> JSONValue? { items.isEmpty ? .none : .some(.array(items)) }
     var json = JSONObject()

@@ -87,8 +87,7 @@ public struct IngressRecord: Hashable, Sendable {
     listeners = json.arrayMember("listeners").compactMap { $0.string.flatMap(IngressListener.init) }
   }
 
-  /// The stored form. Older nodes ignore `policy` and would serve routes unrestricted, so Gateway
-  /// routes and the backends of restricted routes are stored in members that they do not read.
+  /// The stored form. Gateway routes, canary routes and placeholders have their own members.
   public var json: JSONObject {
     var json = JSONObject()
     json["seniority"] = .number(JSONNumber(createRevision))
@@ -127,11 +126,5 @@ public struct IngressRecord: Hashable, Sendable {
 
   public var allCertificates: [Certificate] {
     certificates + policy.upstream.certificates + [policy.clientAuthority].compactMap(\.self)
-  }
-
-  /// Whether the record uses filters, a policy or Gateway listeners, which older nodes ignore.
-  public var needsFilters: Bool {
-    policy != IngressPolicy() || !listeners.isEmpty
-      || routes.contains { $0.listener != nil || !$0.filters.isEmpty }
   }
 }

@@ -12,13 +12,6 @@ public struct IngressReport: Equatable, Sendable {
   /// The problems that caused parts of an `IngressRecord` to be skipped, by record name.
   public var problems: [String: [IngressProblem]] = [:]
 
-  /// Whether the node understands filters and Gateway routes. Earlier releases do not.
-  public private(set) var supportsFilters = true
-  /// The version of the record format that the node understands.
-  public private(set) var version = Self.currentVersion
-
-  public static let currentVersion: Int64 = 3
-
   /// These limits keep a report well below the store's maximum value size.
   private static let recordsMax = 300
   private static let problemsMax = 3
@@ -30,8 +23,6 @@ public struct IngressReport: Equatable, Sendable {
   public init(_ json: JSONObject) {
     revision = json["revision"]?.int64 ?? 0
     failure = json["failure"]?.string
-    supportsFilters = json["filters"] == true
-    version = json["version"]?.int64 ?? 1
     for member in json["faults"]?.object?.members ?? [] {
       problems[member.name] = member.value.array?.prefix(Self.problemsMax).compactMap { pair in
         let reason = pair[0]?.string.flatMap(IngressProblem.Reason.init)
@@ -49,8 +40,9 @@ public struct IngressReport: Equatable, Sendable {
     var json = JSONObject()
     json["revision"] = .number(JSONNumber(revision))
     json["failure"] = failure.map(JSONValue.string)
-    json["filters"] = .bool(supportsFilters)
-    json["version"] = .number(version)
+    // A controller manager of version 0.1.14 requires these two members.
+    json["filters"] = true
+    json["version"] = 3
     json["faults"] = .object(lists)
     return json
   }

@@ -192,7 +192,7 @@ public struct IngressRoute: Hashable, Sendable {
     deadlineMilliseconds = json["deadline"]?.int64
   }
 
-  /// Earlier releases read only `host`, `exact`, `prefix` and `backend`.
+  /// The stored form. A restricted route has `targets` instead of `backend`.
   func json(isRestricted: Bool) -> JSONValue {
     var json = JSONObject()
     json["host"] = .string(host)

@@ -47,7 +47,7 @@ public struct RouteFilter: Hashable, Sendable {
       || name == "redirect" && json[1]?["path"]?.string == nil
   }
 
-  /// Whether nodes before version 2 of `IngressReport` would not apply the filter correctly.
+  /// Whether a policy with this filter is stored with the `version_2` marker.
   public var requiresVersion2: Bool {
     !Self.version1Names.contains(name) || json[1]?["request_headers"] != nil
   }

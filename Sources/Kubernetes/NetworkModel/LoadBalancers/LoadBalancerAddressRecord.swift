@@ -5,7 +5,7 @@ public import Objects
 /// The value of `/network/balancers/<address>`. It assigns a pool address to one Service, or to
 /// several that share it, and lists the nodes that announce it.
 public struct LoadBalancerAddressRecord: Hashable, Sendable {
-  /// The Service that owns the address. Older releases read only this one.
+  /// The Service that owns the address.
   public private(set) var service: ServiceName
   /// The Services with which the owner shares the address.
   public private(set) var sharedWith: [ServiceName] = []
@@ -15,7 +15,7 @@ public struct LoadBalancerAddressRecord: Hashable, Sendable {
   /// Incremented whenever the first node changes, so that an outdated record can be detected.
   public private(set) var term: Int64
   /// The value of the owner's annotation `loadBalancerIPs` that must not move it to another
-  /// address; empty for none. Nil in a record of an older release, which ignored the annotation.
+  /// address; empty for none. Stored format: nil if the annotation was never applied.
   public var ignoredRequest: String? = ""
 
   /// The maximum number of nodes in a record. With three, a node that receives no heartbeats can

@@ -84,7 +84,7 @@ extension EndpointsRecord.Endpoint {
 
 // MARK: - Store encoding
 
-/// The binary encoding. The groups come last, so that older releases can ignore them.
+/// The binary encoding. The groups come last, and a stored record may end before them.
 extension EndpointsRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     ports = try reader.read()

@@ -38,7 +38,8 @@ public struct NodeRecord: Hashable, Sendable {
   }
 }
 
-/// The binary encoding. IPv6 fields and Service CIDRs come last, so that older releases skip them.
+/// The binary encoding. IPv6 fields and Service CIDRs come last, and a stored record may end before
+/// them.
 extension NodeRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     addresses = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

@@ -48,7 +48,7 @@ struct RecordReader {
 
   mutating func read<Field: RecordField>() throws(RecordError) -> Field { try Field(from: &self) }
 
-  /// Whether more fields follow. An earlier release writes fewer fields.
+  /// Whether more fields follow. Stored format: a record may have fewer fields.
   var hasMore: Bool { source.remaining > 0 }
 
   var malformed: RecordError { .malformed(offset: source.offset) }

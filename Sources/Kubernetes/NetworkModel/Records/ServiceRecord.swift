@@ -118,9 +118,8 @@ extension ServiceRecord {
 
 // MARK: - Store encoding
 
-/// The binary encoding. The IPv6, load balancer, weight and network fields come last, where older
-/// releases ignore them. An older proxy, which cannot filter by source address, therefore never
-/// serves `restrictedAddresses`.
+/// The binary encoding. The IPv6, load balancer, weight and network fields come last, and a stored
+/// record may end before them.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

@@ -11,7 +11,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
   case retain(bytes: Int64)
   case delete
   /// Delete the volume, but retain its data for a while. `claim` is an identifier from
-  /// `VolumeRecoveryConstants`. A node of an earlier release reads this as `delete`.
+  /// `VolumeRecoveryConstants`.
   case softDelete(claim: String)
   /// Create the volume from the data of a deleted volume whose claim had the same identifier.
   case recover(bytes: Int64, from: String, claim: String)

@@ -12,7 +12,7 @@ public enum VolumeOperationResult: Hashable, Sendable {
   case deleted
   /// The node will try again.
   case failed(String)
-  /// A CSI driver has refused to expand the volume. Earlier releases read this as `failed`.
+  /// A CSI driver has refused to expand the volume.
   case expansionRefused(String, ExpansionRefusal)
 
   /// The kinds of final errors of `NodeExpandVolume`.

@@ -7,8 +7,8 @@ public import Objects
 public final class StructuralSchema: Sendable {
   private let tree: LazilyComputed<SchemaNode>
 
-  /// Wraps a schema, which is parsed on first use. It may be invalid, because older releases stored
-  /// CustomResourceDefinitions without validation.
+  /// Wraps a schema, which is parsed on first use. It may be invalid, because a stored
+  /// CustomResourceDefinition may never have been validated.
   public init(_ openAPIV3Schema: JSONObject) {
     tree = LazilyComputed { SchemaNode(openAPIV3Schema, isRoot: true) }
   }

@@ -18,8 +18,7 @@ public struct APIResourceRegistry: Sendable {
   // MARK: - Definitions
 
   /// Adds or updates a definition, or removes it if `object` is nil. A definition whose group has
-  /// no dot is ignored: an older release stored such definitions, and no key can refer to their
-  /// objects.
+  /// no dot is ignored: the store may hold one, but no key can refer to their objects.
   public mutating func updateDefinition(_ name: String, _ object: StoredObject?) {
     guard let group = Self.group(ofDefinition: name) else { return }
     derivedValues = DerivedValueCache()

@@ -95,11 +95,6 @@ struct UndoClient {
       throw CommandError(
         "the API server's plan is unreadable", advice: "use the cluster's version of keelson")
     }
-    guard plan.unready != nil || options.isForced else {
-      throw CommandError(
-        "this API server is too old to check whether an undo deletes volumes",
-        advice: "finish the upgrade, or read the preview of --force carefully")
-    }
     return plan
   }
 

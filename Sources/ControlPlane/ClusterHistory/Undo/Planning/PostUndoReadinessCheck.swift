@@ -34,7 +34,7 @@ struct PostUndoReadinessCheck {
     }
     if key.kind == .statefulSet { checkClaims(ofStatefulSet: key) }
     let states = earlier.map { UndoStatusFields(of: $0, in: collection) }
-    // Earlier releases did not record the status after a change.
+    // Stored format: a history may lack the status after a change.
     guard let before = states.last,
       let count = states.map({ $0.isCurrent ? $0.readyCount : .max }).max(), count > 0
     else { return }

@@ -93,12 +93,6 @@ struct UndoPlanner {
     switch (undo.live, target) {
     case (nil, nil): return
     case (let live?, let target?):
-      if key.kind == .persistentVolumeClaim,
-        live.meta.annotations[VolumeRecoveryConstants.annotation] != nil
-      {
-        plan.recovering.append(
-          "/api/v1/namespaces/\(key.namespace)/persistentvolumeclaims/\(key.name)")
-      }
       if FieldChange.desiredStateChanges(from: live.json, to: target).isEmpty { return }
     case (.some, nil): break
     case (nil, .some):

@@ -59,9 +59,6 @@ final class ExtendedResourceRequests {
   }
 
   private func makeClaim(for resources: Set<String>) throws(FilterFailure) -> NewClaim {
-    if let node = OutdatedNode.first(in: view) {
-      throw .deviceSearch("no DeviceClass provides extended resources \(node.requirement)")
-    }
     let needed = classes.filter { resources.contains($0.key) }
     guard let claim = ExtendedResourceClaim(for: pod, classes: needed) else {
       let limit = ExtendedResourceClaim.requestsMax

@@ -32,7 +32,6 @@ struct RequeueTriggers {
       if let before { recordRemoval(of: before, from: before.node) }
       if let after { recordAddition(of: after) }
     case .node:
-      if OutdatedNode.isResolved(from: old, to: new) { storageChanged = true }
       let (before, after) = (old.flatMap(NodeState.init), new.flatMap(NodeState.init))
       if let before, let after, before.isEquivalentForFilters(after) { return }
       if formerNodes[key.name] == nil { formerNodes[key.name] = .some(before) }

@@ -6,7 +6,7 @@ public import Objects
 /// with the same messages as Kubernetes: structure, defaults, keywords, then rules.
 public enum SchemaDefinitionValidator {
   /// Returns the errors in the `openAPIV3Schema` at `path`. Errors that the `stored` schemas had
-  /// before an update are tolerated, because older releases validated less.
+  /// before an update are tolerated, because a stored definition must remain editable.
   public static func errors(
     in schema: JSONObject, at path: String, hasStatus: Bool, replacing stored: [JSONObject] = []
   ) -> [FieldError] {
