@@ -20,7 +20,7 @@ import Testing
     for (path, _) in Keelson.listedCommands.allCommands {
       let offered = candidates((path.dropLast() + [""]).joined(separator: " ")) ?? []
       #expect(offered.contains(path[path.count - 1]), "\(path)")
-      #expect(!offered.contains { $0.hasPrefix("__") || $0 == "pod-supervisor" })
+      #expect(!offered.contains { $0.hasPrefix("__") || $0 == "supervisor-template" })
     }
   }
 

@@ -11,7 +11,7 @@ import Testing
     #expect(lines.count <= 50 && lines.allSatisfy { $0.count <= 100 })
     let listed = Set(HelpIndex.overview.split { " ,\n".contains($0) }.map(String.init))
     #expect(Keelson.listedCommands.rows.map(\.name).filter { !listed.contains($0) } == [])
-    #expect(!listed.contains("pod-supervisor") && !listed.contains("__complete"))
+    #expect(!listed.contains("supervisor-template") && !listed.contains("__complete"))
   }
 
   @Test func `the complete list has every command and manual page`() async throws {
@@ -23,7 +23,7 @@ import Testing
   @Test(arguments: [
     ("", "\n  dashboard "), ("--help", "\n  dashboard "),
     ("up -h", "\nExamples:\n  keelson up "), ("page --help", "Usage: keelson dashboard"),
-    ("pod-supervisor --help", "Usage: keelson pod-supervisor"),
+    ("supervisor-template --help", "Usage: keelson supervisor-template"),
     ("store lease --help", "Usage: keelson store lease <command>"),
     ("help store snapshot save", "Usage: keelson store snapshot save"),
     ("help Getting Started", "# "),

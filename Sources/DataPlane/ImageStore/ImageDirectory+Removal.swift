@@ -58,7 +58,7 @@ extension ImageDirectory {
     let abandoned = try withLock {
       var (needed, abandoned) = try readWorkspaces()
       needed.formUnion(try readCatalog().images.flatMap(\.contents).map(\.hex))
-      // An image directory from an earlier release has no `directories` and no `metadata`.
+      // Stored format: an image directory may lack `directories` and `metadata`.
       for parent in [partial, blobs, layers, directories, metadata] where Files.exists(parent) {
         // Names in `partial` may have a suffix after the digest; see `BlobReusePolicy`.
         for name in try Files.list(parent) where !needed.contains(String(name.prefix(64))) {

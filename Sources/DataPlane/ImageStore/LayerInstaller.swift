@@ -23,7 +23,7 @@ struct LayerInstaller: Sendable {
   func unpack(layer index: Int) throws {
     let (blob, diffID) = (image.layers[index], image.diffIDs[index])
     let isPresent = Files.exists(store.layerPath(diffID))
-    // A layer that an earlier release unpacked has no list of directories.
+    // Stored format: an unpacked layer may lack its list of directories.
     let isComplete = isPresent && Files.exists(store.directoryPropertiesFilePath(diffID))
     if isComplete, catalog.isVerified(blob, toUnpackTo: diffID) { return }
     let unpacker = try LayerUnpacker(creating: temporaryPaths[index], writesContents: !isPresent)

@@ -5,7 +5,7 @@ import NodeAgentCore
 import Testing
 
 extension Conformance {
-  /// Tests `keelson pod-supervisor` with real processes, controlled through its files as the agent
+  /// Tests pod supervisors with real processes, controlled through its files as the agent
   /// does.
   @Suite struct `The pod supervisor` {
     /// A pod's directory, and the files that its processes wrote.
@@ -23,8 +23,21 @@ extension Conformance {
 
       var startsPath: String { "\(scratch.path)/starts" }
 
+      /// Requests a supervisor from a new `supervisor-template`. It is a child of this process.
       func supervisor() throws -> RunningProgram {
-        try keelson.start(["pod-supervisor", "--folder", directory.path], in: scratch)
+        let requests = try Pipe()
+        let responses = try Pipe()
+        let arguments = ["supervisor-template", "--pods", scratch.path, "--room", scratch.path]
+        var specification = ProcessSpecification(keelson.path, keelson.leading + arguments)
+        specification.descriptors = [requests.reader.rawValue, responses.writer.rawValue, 2]
+        let template = try Process.spawn(specification)
+        try requests.writer.write(Bytes("u1"))
+        let response = try responses.takeReader().read(32).text
+        let pid = try #require(Int32(response))
+        try requests.takeWriter().close()
+        _ = try template.wait()
+        let log = directory.path + "/supervisor.log"
+        return RunningProgram(process: Process(pid: pid), outputPath: log, errorPath: log)
       }
 
       /// Returns a container that appends a line to a file at each start.
@@ -216,7 +229,6 @@ extension Conformance {
       #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
-    /// The first release gave its processes pipes, which break when their supervisor exits.
     @Test
     func `a process that cannot be adopted because it has no FIFOs is killed before a restart`()
       async throws

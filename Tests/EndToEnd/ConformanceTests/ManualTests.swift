@@ -44,10 +44,10 @@ extension Conformance {
       let overview = try await keelson.run(["--help"]).output
       let lines = overview.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
       #expect(lines.count <= 50 && lines.allSatisfy { $0.count <= 100 }, "\(overview)")
-      #expect(overview.contains("\n  dashboard ") && !overview.contains("pod-supervisor"))
+      #expect(overview.contains("\n  dashboard ") && !overview.contains("supervisor-template"))
       #expect(try await !keelson.run(["hosts", "--help"]).output.contains("__report"))
       for (words, expected) in [
-        ("pod-supervisor --help", "Usage: keelson pod-supervisor"),
+        ("supervisor-template --help", "Usage: keelson supervisor-template"),
         ("page --help", "Usage: keelson dashboard"),
         ("help store snapshot save", "Usage: keelson store snapshot save"),
         ("help --search high availability", "Manual pages:\n  keelson help hosts "),

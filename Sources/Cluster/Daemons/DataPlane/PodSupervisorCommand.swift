@@ -5,22 +5,6 @@ import Linux
 import NodeAgent
 
 extension Command {
-  /// An internal command that runs a pod supervisor as a new process, instead of forking it from
-  /// `supervisor-template`. Agents of earlier releases start it.
-  public static let podSupervisor = Command(
-    "pod-supervisor", summary: "Supervise one pod's containers (started by the node agent)."
-  ) {
-    var flags = FlagSet(command: "keelson pod-supervisor")
-    flags.declare("folder", .text, help: "path of the pod directory")
-    return flags
-  } runWithValues: { values in
-    guard !values.text("folder").isEmpty else {
-      printError("--folder is required; only the node agent should start this command")
-      return 2
-    }
-    return supervisePod(directory: PodDirectory(values.text("folder")))
-  }
-
   /// An internal command that the node agent starts for its first pod.
   public static let supervisorTemplate = Command(
     "supervisor-template",
@@ -49,7 +33,7 @@ extension Command {
   }
 }
 
-private func supervisePod(directory: PodDirectory, runc: InMemoryRuncBinary = InMemoryRuncBinary())
+private func supervisePod(directory: PodDirectory, runc: InMemoryRuncBinary)
   -> Int32
 {
   do {

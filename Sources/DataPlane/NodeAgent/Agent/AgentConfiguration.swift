@@ -9,7 +9,7 @@ public struct AgentConfiguration: Sendable {
   /// The address that the node reports as its InternalIP.
   public var address: String
   public var backoff: RestartBackoff
-  /// The executable whose `pod-supervisor` subcommand is started for each pod.
+  /// The executable whose `supervisor-template` subcommand forks the pod supervisors.
   public var executable: String
   /// The settings of the kubelet API port. If nil, the node does not serve logs.
   public var agentPort: AgentPortConfiguration?

@@ -43,7 +43,7 @@ public struct NodeDirectory: Sendable {
   /// Returns the runtime that the node last used, or the default for a new node.
   public func readRuntimeClass() throws(HostOperationError) -> RuntimeClass {
     guard Files.exists(runtimePath) else {
-      // A used directory without this file is from a release that had no containers.
+      // Stored format: a used directory without this file belongs to the process runtime.
       guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
       return Self.defaultRuntime
     }

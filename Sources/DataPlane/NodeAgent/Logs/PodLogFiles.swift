@@ -9,8 +9,8 @@ import NodeAgentCore
 ///     /var/log/containers/POD_NS_CONTAINER-ID.log   a link to that file
 ///     <pod directory>/logs/CONTAINER/1.log          a link to that file
 ///
-/// Readers start from the last path, as earlier releases do. It is the log file itself if the
-/// attempt was started without `--pod-logs-dir`, or while that directory was not writable.
+/// Readers start from the last path. It is the log file itself if the attempt was started without
+/// `--pod-logs-dir`, or while that directory was not writable.
 struct PodLogFiles {
   private let pod: PodDirectory
   let settings: PodLogSettings

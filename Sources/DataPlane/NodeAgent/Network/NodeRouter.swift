@@ -89,7 +89,7 @@ final class NodeRouter: Sendable {
     connected.withLock { $0[link.name] = (link, addresses) }
   }
 
-  /// Reserves the addresses of a connected pod, which an earlier release may have started.
+  /// Reserves the addresses of a connected pod.
   func reserve(_ addresses: [IPAddress], for claim: AddressClaim) throws(HostOperationError) {
     try prepared.withLock { _ throws(HostOperationError) in
       try reservations.update { reserved in

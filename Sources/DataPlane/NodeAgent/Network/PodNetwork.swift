@@ -158,7 +158,7 @@ public final class PodNetwork: Sendable {
       try router.dropUnencryptedCNIPodTraffic()
     }
     try bridgeFilter.enableIfNeeded(attachment.chain)
-    // Recreate resolv.conf links from earlier releases, which the DNS server cannot follow.
+    // Recreate the resolv.conf links that the DNS server cannot follow.
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
         || resolvers.composeService(at: address) != spec.composeService

@@ -7,8 +7,8 @@ import NodeAgentCore
 ///     /keelson/pod-<uid>-<checksum of its directory>/container-<name>-<container ID>
 ///
 /// The names are derived from the pod's directory, so the cgroups can be found after a crash.
-/// Tracing agents read the container ID from the path; earlier releases did not append it. Pods of
-/// all QoS classes are siblings, weighted by their requests.
+/// Tracing agents read the container ID from the path. Pods of all QoS classes are siblings,
+/// weighted by their requests.
 struct ContainerCgroups: Sendable {
   private let parent: ParentCgroup
   private let name: String

@@ -74,9 +74,6 @@ struct ParentCgroup: Sendable {
   func removeIfEmpty() {
     for directory in mounts.map({ $0 + Self.path }) {
       do throws(Errno) {
-        // Keep a cgroup that an earlier release made accessible only to root. That release's
-        // supervisors may still run, and would recreate the cgroup without its controllers.
-        if version == .v2, try Files.status(directory).mode != Self.mode { continue }
         try Files.removeDirectory(directory)
       } catch {
         // The cgroup is already removed, or will be removed together with its last child.

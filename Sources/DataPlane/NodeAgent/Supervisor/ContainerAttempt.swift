@@ -97,8 +97,7 @@ final class ContainerAttempt {
       process = orphan
       return .alive
     } catch {
-      // Missing FIFOs mean that the container is being cleaned up, or that an earlier release gave
-      // it pipes, which are now broken.
+      // Missing FIFOs mean that the container is being cleaned up, or that its output is lost.
       guard error == .noProcess || error == .notFound else { throw error }
       let end =
         try orphan.hasCalledExec() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)

@@ -26,8 +26,8 @@ struct ContainerAttemptDirectory {
   /// The process that keeps the container's stdin or terminal open while the pod has no supervisor.
   var stdinHolder: PauseProcess { PauseProcess(file: path + "/keeper") }
 
-  /// The container's ID and the program of its OCI runtime. It is nil for a host process, and for a
-  /// container that an earlier release created, which always uses runc.
+  /// The container's ID and the program of its OCI runtime. It is nil for a host process. Stored
+  /// format: a container without this file uses runc.
   var runtime: (id: String, program: String)? {
     Files.readKernelFile(path + "/runtime").split(atFirst: " ").map {
       (String($0.before), String($0.after))

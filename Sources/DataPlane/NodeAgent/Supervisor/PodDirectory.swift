@@ -161,9 +161,8 @@ public struct PodDirectory: Hashable, Sendable {
   /// Makes the supervisor reload the desired state.
   func notifySupervisor() throws(PodDirectoryError) {
     do throws(Errno) { _ = try connectToStreamsSocket() } catch {
-      // These errors are harmless. A supervisor that starts later reads the state at startup, a
-      // supervisor of an earlier release watches the directory, and a supervisor with a full accept
-      // queue has already been notified.
+      // These errors are harmless. A supervisor that starts later reads the state at startup, and a
+      // supervisor with a full accept queue has already been notified.
       if [.notFound, .connectionRefused, .wouldBlock].contains(error) { return }
       throw .system(path: streamsPath, error)
     }

@@ -27,7 +27,7 @@ public enum SupervisorForkServer {
       let response: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])
-        let arguments = [program, "pod-supervisor", "--folder", pod.path]
+        let arguments = [program, "pod-supervisor", pod.path]
         guard let child = try Process.forkSibling(shownAs: arguments, output: log) else {
           return pod
         }

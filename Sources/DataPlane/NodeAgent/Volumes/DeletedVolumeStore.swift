@@ -38,7 +38,7 @@ struct DeletedVolumeStore: Sendable {
   func recoverVolume(_ name: String, claim: String, to directory: String) throws(Errno) -> Bool {
     guard names.contains(exactly: name) else { return false }
     return try withLock { () throws(Errno) in
-      // Earlier releases did not record the UID of the namespace.
+      // Stored format: an identifier may lack the UID of the namespace.
       let withoutOwner = claim.split(atFirst: "@").map { String($0.before) } ?? claim
       guard let recorded = try readDeletionRecord(of: name)?.claim,
         [claim, withoutOwner].contains(recorded)

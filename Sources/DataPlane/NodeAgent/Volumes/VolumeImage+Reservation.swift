@@ -53,9 +53,8 @@ extension VolumeImage {
     }
   }
 
-  /// Reserves the space of a mounted image that is sparse, after `fstrim` or from an earlier
-  /// release. If that is not possible, returns the reason, and makes writes synchronous while the
-  /// disk is low on space.
+  /// Reserves the space of a mounted image that is sparse, for example after `fstrim`. If that is
+  /// not possible, returns the reason, and makes writes synchronous while the disk is low on space.
   func reserveSpaceIfSparse() throws(HostOperationError) -> String? {
     let (status, disk) = try mapErrnoToHostFailure(to: "inspect \(file)") { () throws(Errno) in
       (try Files.status(file), try Files.fileSystemSpace(file))

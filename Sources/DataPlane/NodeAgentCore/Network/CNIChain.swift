@@ -170,7 +170,7 @@ public struct CNIChain: Equatable, Sendable {
 
   init(file: StateFileReader) throws(PodFileError) {
     searchPath = try file["path"].string()
-    // Earlier releases did not record whether the configuration allows CHECK.
+    // Stored format: the file may not record whether the configuration allows CHECK.
     disablesCheck = file.value["disableCheck"] != false
     disablesGC = file.value["disableGC"] == true
     plugins = try file["plugins"].requirePresent().list().map { plugin throws(PodFileError) in

@@ -56,13 +56,13 @@ extension ContainerSecurityContext {
     hasSELinuxOptions = !seLinux.isEmpty && !["spc_t", "unconfined_t"].contains(seLinux.type)
   }
 
-  /// Resolves the AppArmor profile to a name, which supervisors of earlier releases also apply.
-  /// Throws if the host cannot enforce it, because a failed start would look like a crash.
+  /// Resolves the AppArmor profile to a name. Throws if the host cannot enforce it, because a
+  /// failed start would look like a crash.
   mutating func resolveAppArmor(
     of container: CoreV1.Container, in pod: CoreV1.Pod, on modules: SecurityModules
   ) throws(PodError) {
-    // Admission copies the annotation to the field, but not for static pods or for pods that an
-    // earlier release stored.
+    // Admission copies the annotation to the field, but not for static pods, and a stored pod may
+    // lack the copy.
     let annotated = AppArmorAnnotation.profile(
       of: container.value, in: pod.metadata.annotations.value)
     if appArmor == .unconfined,

@@ -38,8 +38,8 @@ public struct PodDecodingContext: Equatable, Sendable {
       && spec.containers.contains { startedEnvironments[$0.name] != nil }
   }
 
-  /// Decodes a field that earlier versions ignored. If that fails and the container has already
-  /// started, returns the fallback so that it keeps running.
+  /// Decodes a field that a stored pod may have without ever having applied it. If that fails and
+  /// the container has already started, returns the fallback so that it keeps running.
   fileprivate func decodeOrSkip<Value>(
     isStarted: Bool, otherwise fallback: Value, _ read: () throws(PodError) -> Value
   ) throws(PodError) -> Value {

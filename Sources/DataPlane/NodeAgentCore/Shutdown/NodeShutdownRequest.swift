@@ -59,8 +59,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   // MARK: - File encoding
 
   private static let format = "keelson.node-shutdown/1"
-  /// The format of a request with `preservesPods`. It is separate so that an older agent ignores
-  /// the request instead of failing the pods.
+  /// The format of a request with `preservesPods`.
   private static let preservingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {

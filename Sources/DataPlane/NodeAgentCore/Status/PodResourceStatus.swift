@@ -26,7 +26,7 @@ struct PodResourceStatus {
       declared: setup.podLevelResources)
   }
 
-  /// A supervisor of an earlier release does not record what it has applied to the pod's cgroup.
+  /// Stored format: the observed state may not record what is applied to the pod's cgroup.
   private var appliedToPod: PodResources {
     input.observedState?.resources ?? desiredState.resources
   }

@@ -41,8 +41,7 @@ public enum SupervisorFrame: Equatable, Sendable {
   /// The command, or the container that the client was attached to, has exited.
   case exited(code: Int32)
   case failed(String)
-  /// Kills the command, which otherwise outlives its client. An older supervisor does not know this
-  /// frame and ends the session, which has the same result.
+  /// Kills the command, which otherwise outlives its client.
   case kill
 
   /// A reader rejects longer payloads.

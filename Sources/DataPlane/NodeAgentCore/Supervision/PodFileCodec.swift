@@ -111,7 +111,7 @@ extension DesiredContainerState {
       if stop.isProbeFailure { members["failure"] = true }
       object["stop"] = .object(members)
     }
-    // OCI containers use another key, so that an older release cannot run them as host processes.
+    // Stored format: OCI containers and host processes use different keys.
     object[spec.oci == nil ? "arguments" : "command"] = .strings(spec.arguments)
     object["oci"] = spec.oci?.json
     object["environment"] = .array(

@@ -38,7 +38,7 @@ struct CommandGroup {
   ]
 
   static let internalCommands: [Command] = [
-    .supervise, .hostAgent, .podSupervisor, .supervisorTemplate, .probeRunner, .offers, .acme,
+    .supervise, .hostAgent, .supervisorTemplate, .probeRunner, .offers, .acme,
     .builder,
   ]
 

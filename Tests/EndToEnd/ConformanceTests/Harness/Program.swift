@@ -148,7 +148,13 @@ final class RunningProgram: Sendable {
 
   /// Kills the program and its process group, and reaps it.
   func kill() async throws {
-    if try poll() == nil { try Process.signalGroup(process.pid, .kill) }
+    if try poll() == nil {
+      try process.signal(.kill)
+      // A pod supervisor that was just forked has no process group of its own yet.
+      do throws(Errno) { try Process.signalGroup(process.pid, .kill) } catch {
+        guard error == .noProcess else { throw error }
+      }
+    }
     _ = try await waitForExit(within: .seconds(10))
   }
 }

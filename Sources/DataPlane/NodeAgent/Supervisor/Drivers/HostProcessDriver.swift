@@ -76,7 +76,7 @@ final class HostProcessDriver: ContainerDriver {
     by start: (ProcessSpecification) throws(Errno) -> Int32
   ) throws(Errno) -> LaunchedProcess {
     var specification = try ProcessSpecification(hostCommand: command, of: spec)
-    // A process that an earlier release started has no cgroup in `cpuacct`.
+    // An adopted process may have no cgroup in `cpuacct`.
     specification.cgroupFiles = cgroup.processFiles.filter(Files.exists)
     switch stdio {
     case .descriptors(let streams):
