@@ -37,7 +37,7 @@ public enum ProcessProblemsFile {
     }
   }
 
-  /// Returns the problems of a process. A process from an earlier release reports none.
+  /// Returns the problems of a process.
   public static func read(pid: Int32) -> [OperationalProblem] {
     let path = (3..<descriptorsMax).lazy.map { "/proc/\(pid)/fd/\($0)" }.first {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true

@@ -122,19 +122,13 @@ extension HealthSnapshot {
     #expect(health.findings.first?.fix.contains("'keelson addon enable monitoring' on c2") == true)
   }
 
-  @Test mutating func `a host of an older release is not checked, and is not reported as faulty`() {
-    snapshot.hosts[1].response = .unsupported
+  @Test mutating func `a worker that refuses connections has no host agent`() {
     snapshot.hosts[3].response = .refused
-    snapshot.hosts[3].nodes[0].version = "1.3.9"
-    let health = ClusterHealth(snapshot)
-    #expect(snapshot.ids == ["VersionsDiffer", "NotChecked", "NotChecked"] && !health.needsAction)
-    #expect(health.json["hosts"]?[1]?["status"] == "Unknown")
-    snapshot.hosts[3].nodes[0].version = "1.4.0"
-    #expect(snapshot.ids == ["HostAgentDown", "NotChecked"])
+    #expect(snapshot.ids == ["HostAgentDown"])
   }
 
-  @Test(arguments: [("1.4.10", false), ("1.2.0", false), ("1.1.0", true), ("1.5.0", true)])
-  mutating func `a node more than two minor versions behind is reported as version skew`(
+  @Test(arguments: [("1.4.10", false), ("1.3.0", false), ("1.2.0", true), ("1.5.0", true)])
+  mutating func `a node more than one minor version behind is reported as version skew`(
     version: String, isFault: Bool
   ) {
     snapshot.edit(3) { $0.version = version }

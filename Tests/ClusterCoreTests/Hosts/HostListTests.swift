@@ -151,7 +151,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 
 @Suite struct Versions {
   @Test(arguments: [
-    ("1.5.9", HostRoles.node, true), ("1.3.0", .node, true), ("1.2.9", .node, false),
+    ("1.5.9", HostRoles.node, true), ("1.4.0", .node, true), ("1.3.9", .node, false),
     ("1.6.0", .node, false), ("2.5.0", .node, false), ("1.6.0", .all, true),
     ("1.4.0", .store, true),
     ("1.3.0", .all, false), ("1.7.0", .all, false), ("", .node, false),
@@ -164,22 +164,34 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
         == isAllowed)
   }
 
-  @Test(arguments: [
-    ("0.1.0", false), ("0.1.5", false), ("0.1.6", true), ("0.1.10", true), ("0.2.0", true),
-  ])
-  func `a cluster with BGP rejects versions that do not support BGP`(
-    version: String, isAllowed: Bool
-  ) {
-    #expect((VersionSkew.bgpUnsupportedReason(version: version) == nil) == isAllowed)
+  /// Each released version, and whether it can run with this one.
+  static let releases = [
+    ("0.1.0", false), ("0.1.9", false), ("0.1.13", false), ("0.1.14", true),
+    (ProductVersion.text, true),
+  ]
+
+  @Test(arguments: releases)
+  func `only the last release can run with this one`(version: String, isAllowed: Bool) {
+    let current = ProductVersion.text
+    let violations = [
+      VersionSkew.liveUpgradeViolation(of: "a process", version: version),
+      VersionSkew.skewViolation(to: current, roles: .all, controlPlane: version),
+      VersionSkew.skewViolation(to: version, roles: .all, controlPlane: current),
+      VersionSkew.skewViolation(to: version, roles: .node, controlPlane: current),
+    ]
+    #expect(violations.allSatisfy { ($0 == nil) == isAllowed })
+    #expect(isAllowed || violations[..<2].allSatisfy { $0?.contains("keelson down") == true })
   }
 
-  @Test(arguments: [HostRoles.node, .controlPlane])
-  func `the current Keelson version and release 0.1.0 can run in one cluster`(roles: HostRoles) {
-    #expect(
-      VersionSkew.skewViolation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil
-    )
-    #expect(
-      VersionSkew.skewViolation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil
-    )
+  @Test(arguments: releases)
+  func `one host that is too old prevents a live upgrade`(version: String, isAllowed: Bool) {
+    var host = host("n", 2)
+    host.uid = String(repeating: "1", count: Host.uidLength)
+    let reports = [host.uid: HostAgentReport(version: version)]
+    #expect((HostList([host]).liveUpgradeViolation(reports) == nil) == isAllowed)
+    // A host that is still joining has no report yet, and one of 0.1.0 never writes one.
+    #expect(HostList([host]).liveUpgradeViolation([:]) == nil)
+    host.uid = String(repeating: "1", count: 16)
+    #expect(HostList([host]).liveUpgradeViolation([:]) != nil)
   }
 }

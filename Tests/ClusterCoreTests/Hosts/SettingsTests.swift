@@ -73,7 +73,7 @@ private struct SettingsHost {
     #expect(rollout("y", ["1": failed], lock: nil).mayStart(second))
     #expect(rollout("x", ["removed": failed], lock: "removed").mayStart(second))
     #expect(
-      [first, second].map(rollout("y", ["1": failed], lock: nil).state) == [.pending, .unsupported])
+      [first, second].map(rollout("y", ["1": failed], lock: nil).state) == [.pending, .pending])
   }
 
   @Test func `a host's failure reason is reported without control characters`() {

@@ -110,8 +110,9 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   private let introduced = CARotationState(
     signer: lifetime(0, 3650), successor: lifetime(2450, 6100))
 
-  @Test func `a requested switch to the new CA waits for a host that lacks that CA`() throws {
-    var plan = plan(day: 2451, reported: 1)
+  @Test(arguments: [1, nil] as [Int64?])
+  func `a requested switch to the new CA waits for a host that lacks it`(reported: Int64?) throws {
+    var plan = plan(day: 2451, reported: reported)
     #expect(throws: LifecycleError.rotationPending(hosts: ["n"])) {
       try plan.steps(from: introduced, isRequested: true)
     }
@@ -119,13 +120,8 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(try plan.steps(from: introduced, isRequested: true) == [.promote])
   }
 
-  @Test(arguments: [2, nil] as [Int64?])
-  func `a switch to the new CA does not wait for hosts that have it or report no CAs`(
-    reported: Int64?
-  )
-    throws
-  {
-    let steps = try plan(day: 2451, reported: reported).steps(from: introduced, isRequested: true)
+  @Test func `a switch to the new CA does not wait for hosts that have it`() throws {
+    let steps = try plan(day: 2451, reported: 2).steps(from: introduced, isRequested: true)
     #expect(steps == [.promote])
   }
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import lab
 
-RELEASE = Path(__file__).resolve().parents[3] / ".build/releases/6325264e/keelson"
+RELEASES = Path(__file__).resolve().parents[3] / ".build/releases"
 PROJECT = """
 services:
   my_db: {image: nginx, expose: [80], volumes: ["my_rows:/named", /anonymous]}
@@ -30,82 +30,85 @@ secrets: {key: {environment: HOME}}
 
 @lab.slow(200)
 class Released(unittest.TestCase):
-    def test_a_project_keeps_its_data_through_the_upgrade(self):
-        def compose(*words):
-            return lab.run(program, "compose", "-p", "my_shop", "-f", "-", *words, input=PROJECT, env=cluster.environment).stdout
-
-        def shell(script):
-            pod = compose("ps", "-q").strip()
-            return lab.run("kubectl", "exec", "-nmy-shop", pod, "--", "sh", "-c", script, env=cluster.environment).stdout
-
+    def start(self, release):
         self.enterContext(lab.another_host())
-        cluster, program = lab.Cluster(), shutil.copy(RELEASE, tempfile.mkdtemp(dir=lab.SCRATCH))
-        self.addCleanup(cluster.keelson, "down", "--purge")
-        lab.run(program, "up", "--nodes=1", env=cluster.environment)
-        compose("up", "-d")
-        shell("echo rows | tee /named/file /anonymous/file /file")
-        Path(shutil.copy(lab.KEELSON, program + ".new")).rename(program)
-        lab.run(program, "upgrade", "apply", env=cluster.environment)
-        compose("up", "-d")
-        self.assertEqual(shell("cat /file"), "rows\n")
-        for commands in "restart", "stop; start", "up -d --force-recreate":
+        self.cluster = lab.Cluster()
+        self.program = shutil.copy(RELEASES / release / "keelson", tempfile.mkdtemp(dir=lab.SCRATCH))
+        self.addCleanup(self.cluster.keelson, "down", "--purge")
+        self.keelson("up", "--nodes=1")
+
+    def keelson(self, *words, **options):
+        return lab.run(self.program, *words, env=self.cluster.environment, **options)
+
+    def compose(self, name, text, *words):
+        return self.keelson("compose", "-p", name, "-f", "-", *words, input=text.replace("NAME", name))
+
+    def kubectl(self, *words, **options):
+        return lab.run("kubectl", *words, env=self.cluster.environment, **options)
+
+    def shell(self, namespace, workload, script):
+        """Returns the output of the script, once the container runs."""
+        command = ("exec", "-n", namespace, workload, "--", "sh", "-c", f"{script}; echo end")
+        return lab.until(lambda: self.kubectl(*command, check=False).stdout, "a running container").removesuffix("end\n")
+
+    def install(self):
+        Path(shutil.copy(lab.KEELSON, self.program + ".new")).rename(self.program)
+
+    def stop_install_start(self):
+        self.keelson("down")
+        self.install()
+        self.keelson("up")
+
+    def test_a_live_upgrade_from_the_last_release_restarts_no_container(self):
+        def containers():
+            return self.kubectl("get", "pods", "-A", "-o=jsonpath={..containerStatuses[*].containerID}").stdout.split()
+
+        self.start("3922476e")
+        self.compose("shop", MOUNTS, "up", "-d")
+        self.shell("shop", "deploy/one", "echo rows | tee /sockets/file /file")
+        before = containers()
+        self.assertEqual(len(before), 2)
+        self.install()
+        self.keelson("upgrade", "apply")
+        self.compose("shop", MOUNTS, "up", "-d")
+        self.assertEqual(containers(), before)
+        self.assertEqual(self.shell("shop", "deploy/one", "cat /sockets/file /file"), "rows\nrows\n")
+
+    def test_a_project_of_0_1_0_keeps_its_volumes(self):
+        self.start("6325264e")
+        self.compose("my_shop", PROJECT, "up", "-d")
+        self.shell("my-shop", "deploy/my-db", "echo rows | tee /named/file /anonymous/file")
+        self.stop_install_start()
+        self.shell("my-shop", "deploy/my-db", "true")
+        for commands in "up -d", "restart", "stop; start", "up -d --force-recreate":
             for command in commands.split(";"):
-                compose(*command.split())
-            self.assertEqual(shell("cat /named/file /anonymous/file"), "rows\nrows\n", commands)
+                self.compose("my_shop", PROJECT, *command.split())
+            pod = self.compose("my_shop", PROJECT, "ps", "-q").stdout.strip()
+            self.assertEqual(self.shell("my-shop", pod, "cat /named/file /anonymous/file"), "rows\nrows\n", commands)
 
-    def test_projects_on_an_external_network_keep_their_containers(self):
-        def compose(name, *words):
-            text = SHARED.replace("NAME", name)
-            return lab.run(program, "compose", "-p", name, "-f", "-", *words, input=text, env=cluster.environment).stdout
+    def test_projects_of_0_1_13_on_an_external_network_keep_their_files(self):
+        self.start("712e0890")
+        for name in "blog", "wiki":
+            self.compose(name, SHARED, "up", "-d")
+        self.shell("blog", "deploy/blog", "echo rows | tee /named/file /file")
+        self.stop_install_start()
+        self.keelson("network", "create", "proxy")
+        for name in "blog", "wiki":
+            self.shell(name, f"deploy/{name}", "true")
+            self.compose(name, SHARED, "up", "-d")
+        lab.until(lambda: "nginx-ok" in self.shell("wiki", "deploy/wiki", "timeout 2 wget -qO- blog"), "the other project's name")
+        self.compose("blog", SHARED, "stop")
+        self.compose("blog", SHARED, "start")
+        self.assertEqual(self.shell("blog", "deploy/blog", "cat /named/file /file"), "rows\nrows\n")
 
-        def kubectl(name, *words):
-            return lab.run("kubectl", "-n", name, *words, env=cluster.environment).stdout
-
-        def shell(name, script):
-            return kubectl(name, "exec", compose(name, "ps", "-q").strip(), "--", "sh", "-c", script)
-
-        def pods():
-            return [kubectl(name, "get", "pods", "-o=jsonpath={..metadata.name} {..podIP}").split() for name in names]
-
-        self.enterContext(lab.another_host())
-        release, names = RELEASE.parents[1] / "712e0890/keelson", ("blog", "wiki")
-        cluster, program = lab.Cluster(), shutil.copy(release, tempfile.mkdtemp(dir=lab.SCRATCH))
-        self.addCleanup(cluster.keelson, "down", "--purge")
-        lab.run(program, "up", "--nodes=1", env=cluster.environment)
-        for name in names:
-            compose(name, "up", "-d")
-        shell("blog", "echo rows | tee /named/file /file")
-        before = pods()
-        Path(shutil.copy(lab.KEELSON, program + ".new")).rename(program)
-        lab.run(program, "upgrade", "apply", env=cluster.environment)
-        for name in names:
-            compose(name, "up", "-d")
-        self.assertEqual(pods(), before)
-        lab.until(lambda: "nginx-ok" in shell("wiki", "timeout 2 wget -qO- blog || true"), "the other project's name")
-        self.assertIn(before[0][-1], shell("wiki", "nslookup -type=a blog. 127.0.0.11"))
-        compose("blog", "stop")
-        compose("blog", "start")
-        self.assertEqual(shell("blog", "cat /named/file /file"), "rows\nrows\n")
-        self.assertIn(before[0][-1], pods()[0])
-
-    def test_a_tmpfs_is_shared_only_by_new_containers_on_an_upgraded_node(self):
-        def compose(program, *words, **options):
-            return lab.run(program, "compose", "-p", "shop", "-f", "-", *words, input=MOUNTS, env=cluster.environment, **options)
-
-        def shell(service, script):
-            return lab.run("kubectl", "exec", "-nshop", f"deploy/{service}", "--", "sh", "-c", script, env=cluster.environment).stdout
-
-        self.enterContext(lab.another_host())
-        cluster, program = lab.Cluster(), shutil.copy(RELEASE.parents[1] / "712e0890/keelson", tempfile.mkdtemp(dir=lab.SCRATCH))
-        self.addCleanup(cluster.keelson, "down", "--purge")
-        lab.run(program, "up", "--nodes=1", env=cluster.environment)
-        compose(program, "up", "-d")
-        shell("one", "touch /sockets/old")
-        self.assertIn("upgrade node n1", compose(lab.KEELSON, "up", "-d", "--force-recreate", check=False).stderr)
-        Path(shutil.copy(lab.KEELSON, program + ".new")).rename(program)
-        lab.run(program, "upgrade", "apply", env=cluster.environment)
-        self.assertIn("until you recreate", compose(program, "up", "-d").stderr)
-        self.assertEqual(shell("one", "ls /sockets"), "old\n")
-        compose(program, "up", "-d", "--force-recreate")
-        shell("one", "touch /sockets/new")
-        self.assertEqual(shell("two", "ls /sockets; stat -c %u /run/secrets/key"), "new\n5\n")
+    def test_containers_of_0_1_13_share_a_tmpfs_only_after_they_are_recreated(self):
+        self.start("712e0890")
+        self.compose("shop", MOUNTS, "up", "-d")
+        self.shell("shop", "deploy/one", "echo rows > /file")
+        self.stop_install_start()
+        self.shell("shop", "deploy/one", "true")
+        self.assertIn("until you recreate", self.compose("shop", MOUNTS, "up", "-d").stderr)
+        self.assertEqual(self.shell("shop", "deploy/one", "cat /file"), "rows\n")
+        self.compose("shop", MOUNTS, "up", "-d", "--force-recreate")
+        self.shell("shop", "deploy/one", "touch /sockets/new")
+        self.assertEqual(self.shell("shop", "deploy/two", "ls /sockets; stat -c %u /run/secrets/key"), "new\n5\n")

@@ -18,6 +18,7 @@ import glob
 import http.client
 import json
 import os
+import re
 import select
 import shutil
 import socket
@@ -115,6 +116,15 @@ def phase(*names):
 def waiting(*reasons, container="main"):
     return lambda pod: (
         status(pod, container).get("state", {}).get("waiting", {}).get("reason") in reasons)
+
+
+def with_version(prefix):
+    """Returns the program with another version number, in which `prefix` replaces the first characters."""
+    version = run(KEELSON, "version", "--short").stdout.split()[1].encode()
+    with open(KEELSON, "rb") as file:
+        # The lookbehind skips addresses such as 192.0.2.0. It comes last to keep the search fast.
+        pattern = b"%b(?<![0-9.]%b)" % (re.escape(version), re.escape(version))
+        return re.sub(pattern, prefix + version[len(prefix):], file.read())
 
 
 class Cluster:

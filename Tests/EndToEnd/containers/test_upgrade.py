@@ -1,6 +1,7 @@
 """A running cluster gets another program, and its earlier one again, while clients go on.
 
-With $OLD_KEELSON, the binary of the release $OLD_RELEASE, the cluster starts on that release.
+With $OLD_KEELSON, the binary of the release $OLD_RELEASE, the cluster starts on that release:
+the last one for `InPlace`, and an older one for `TooOld`.
 """
 
 import contextlib
@@ -14,20 +15,20 @@ import tempfile
 import time
 import unittest
 import uuid
+from pathlib import Path
 
 import lab
 from test_renewal import Load
 
 OLD = os.environ.get("OLD_KEELSON")
 FIRST_RELEASE = os.environ.get("OLD_RELEASE") == "b4999a5"
-LACKS_USERS = os.environ.get("OLD_RELEASE") in ("b4999a5", "6325264e")
 
 
-class InPlace(unittest.TestCase):
-    def setUp(self):
+class Case(unittest.TestCase):
+    def start(self, program):
         self.cluster = lab.Cluster()
         self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
-        self.install(OLD or lab.KEELSON, padding=1)
+        self.install(program, padding=1)
         self.addCleanup(self.cluster.down, "--purge")
         self.keelson("up", *([] if FIRST_RELEASE else ["--runtime=process"]))
         self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
@@ -58,6 +59,49 @@ class InPlace(unittest.TestCase):
             kind = "members" if row["name"][1:].isdigit() and row["name"][0] == "s" else "others"
             found.setdefault(kind, set()).add(os.readlink(f"/proc/{self.cluster.pid(row['name'])}/exe"))
         return found
+
+
+class TooOld(Case):
+    def test_nothing_changes_until_the_cluster_is_stopped_and_started(self):
+        def state():
+            files = [self.read(name) for name in ("cluster.json", "run/processes.json")]
+            return files, [self.cluster.pid(name) for name in ("s1", "n1")], os.path.exists(f"{self.cluster.folder}/previous")
+
+        def assert_refused(subject, *commands):
+            before = state()
+            for command in commands:
+                result = self.keelson(*command.split(), check=False)
+                self.assertNotEqual(result.returncode, 0, command)
+                self.assertRegex(result.stderr, f"{subject}.* has version .*'keelson down'", command)
+                self.assertEqual(state(), before, command)
+
+        relabeled = Path(tempfile.mkdtemp(dir=lab.SCRATCH), "keelson")
+        if not OLD:
+            relabeled.write_bytes(lab.with_version(b"0.0"))
+            relabeled.chmod(0o755)
+        self.start(OLD or relabeled)
+        self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
+        first = int(lab.until(lambda: lab.run(*self.command, "logs", "deployment/web", check=False).stdout, "the pod's log"))
+        self.install(lab.KEELSON)
+        assert_refused("process s1", "upgrade plan", "upgrade apply", "upgrade apply --force", "up", "up --restart")
+
+        # Pod supervisors outlive all other processes.
+        rows = json.loads(self.read("run/processes.json"))["processes"]
+        for pid in int(self.read("run/supervise.lock").split()[0]), *[self.cluster.pid(row["name"]) for row in rows]:
+            os.kill(pid, signal.SIGKILL)
+            lab.until(lambda pid=pid: not os.path.exists(f"/proc/{pid}/exe"), "the end of a process")
+        assert_refused("pod supervisor", "up")
+
+        self.keelson("down")
+        self.assertFalse(os.path.exists(f"/proc/{first}/exe"))
+        self.keelson("up")
+        self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
+        lab.until(lambda: lab.run(*self.command, "logs", "deployment/web", check=False).stdout not in ("", f"{first}\n"), "a new process")
+
+
+class InPlace(Case):
+    def setUp(self):
+        self.start(OLD or lab.KEELSON)
 
     def post(self, connection):
         """A POST is never repeated, so each one that a server drops is seen."""
@@ -98,15 +142,14 @@ class InPlace(unittest.TestCase):
                                     "deployment/web"], stdout=watched, stderr=watched)
         self.addCleanup(watcher.kill)
         kept = self.connection()
-        # The release cuts off whom it has accepted and not yet heard, and idle clients of HTTP/1.1.
-        bare = [] if FIRST_RELEASE else [lambda _: self.post(kept), lambda _: self.post(self.connection())]
+        bare = [lambda _: self.post(kept), lambda _: self.post(self.connection())]
         start = self.cluster.call("GET", "/api/v1/namespaces/default/configmaps")["metadata"]["resourceVersion"]
         with Load(lambda number: self.kubectl("create", "configmap", f"k{number}"), *bare) as load:
             load.pass_a_round()
             said = self.keelson("upgrade", "apply").stdout
             load.pass_a_round()
         self.assertEqual(load.failures, [])
-        self.assertRegex(said, "backup +skipped" if FIRST_RELEASE else "backup +saved")
+        self.assertRegex(said, "backup +saved")
         self.assertRegex(said, "apiserver-1 +replaced without closing its sockets")
         self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
         self.assertIn("All processes", self.keelson("upgrade", "apply").stdout)
@@ -121,7 +164,7 @@ class InPlace(unittest.TestCase):
 
         self.keelson("upgrade", "rollback")
         previous = f"{self.cluster.folder}/previous/keelson"
-        self.assertEqual(self.programs(), {"members": {self.program if FIRST_RELEASE else previous}, "others": {previous}})
+        self.assertEqual(self.programs(), {"members": {previous}, "others": {previous}})
         for replicas in 2, 3:
             self.kubectl("scale", "deployment/web", f"--replicas={replicas}")
             self.kubectl("rollout", "status", "deployment/web")
@@ -138,7 +181,7 @@ class InPlace(unittest.TestCase):
         claim = {"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "0.5Gi"}}}}
         spec = {"containers": [container], "volumes": [{"name": "a", "emptyDir": {"sizeLimit": "1024Mi"}},
                                                        {"name": "b", "ephemeral": {"volumeClaimTemplate": claim}}]}
-        kinds = ["Deployment", *([] if FIRST_RELEASE else ["StatefulSet", "DaemonSet"])]
+        kinds = ["Deployment", "StatefulSet", "DaemonSet"]
         manifests = json.dumps({"apiVersion": "v1", "kind": "List", "items": [
             {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": kind.lower()}, "spec": {
                 "selector": {"matchLabels": {"a": kind}}, "template": {"metadata": {"labels": {"a": kind}}, "spec": spec},
@@ -166,19 +209,10 @@ class InPlace(unittest.TestCase):
             lab.until(has_settled, "the reconcilers")
             self.assertEqual(children(), before, command)
 
-    @lab.slow(15)
-    def test_members_go_back_only_to_a_program_that_knows_their_users(self):
-        self.install(lab.KEELSON)
-        self.keelson("upgrade", "apply")
-        self.keelson("store", "role", "add", "readers")
-        self.keelson("upgrade", "rollback")
-        self.assertEqual(self.programs()["members"], {self.program if LACKS_USERS else f"{self.cluster.folder}/previous/keelson"})
-
     @lab.slow(20)
     def test_no_write_times_out_while_members_are_replaced(self):
         def write(_):
-            # An API server of the first release closes idle and new connections when it stops.
-            with contextlib.suppress(OSError), contextlib.closing(self.connection()) as connection:
+            with contextlib.closing(self.connection()) as connection:
                 for _ in range(20):
                     self.post(connection)
 
@@ -187,9 +221,6 @@ class InPlace(unittest.TestCase):
             load.pass_a_round()
             self.keelson("upgrade", "apply")
         self.assertEqual(load.failures, [])
-        with open(f"/proc/{self.cluster.pid('apiserver-1')}/cmdline") as file:
-            arguments = file.read().split("\0")
-        self.assertEqual(len(arguments[arguments.index("--endpoints") + 1].split(",")), 3)
 
     @lab.slow(15)
     def test_an_agent_of_the_earlier_version_is_served_by_the_new_control_plane(self):

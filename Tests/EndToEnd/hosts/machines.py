@@ -149,8 +149,8 @@ class Machine:
         return done.stderr
 
     def is_sound(self):
-        """Checks only this host. Older releases lack the flag --local, and ignore the variable."""
-        return lab.run(*self.command("KEELSON_LOCAL=true keelson status"), check=False).returncode == 0
+        """Checks only this host."""
+        return lab.run(*self.command("keelson status --local"), check=False).returncode == 0
 
     def logs(self):
         return lab.run("tail", "-n", "12", "/dev/null", *map(str, self.disk.glob("logs/*.log"))).stdout

@@ -1,4 +1,4 @@
-"""The directories that release 6325264e wrote: see Fixtures/released/README.md."""
+"""The directories that the releases 6325264e and 3922476e wrote: see Fixtures/released/README.md."""
 
 import base64
 import json
@@ -29,7 +29,14 @@ class Released(machines.Case):
         return host
 
     def test_a_cluster_opens_with_its_containers_claims_objects_and_add_ons(self):
-        host = self.unpack("cluster-2.tar.xz", "first", 1)
+        self.check_cluster("cluster-2.tar.xz", keeps_files=False)
+
+    @lab.slow(30)
+    def test_a_cluster_of_the_last_release_opens_with_the_files_of_its_containers(self):
+        self.check_cluster("cluster-3.tar.xz", keeps_files=True)
+
+    def check_cluster(self, archive, keeps_files):
+        host = self.unpack(archive, "first", 1)
         busybox = Path(lab.need("busybox", "busybox-static")).read_bytes()
         host.run("cat > /bin/busybox; chmod 755 /bin/busybox", input=busybox, text=False)
         host.run("keelson up")
@@ -39,13 +46,12 @@ class Released(machines.Case):
         self.assertEqual(json.loads(host.kubectl("get", "widget/first", "-ojson"))["spec"],
                          {"colour": "blue", "sizes": [1, 2]})
         self.assertEqual(base64.b64decode(host.kubectl("get", "secret/password", "-ojsonpath={.data.word}")), b"sesame")
-        self.check_project(host)
+        self.check_project(host, keeps_files)
         self.check_add_ons(host)
         lab.until(host.is_sound, host.logs)
 
-    def check_project(self, host):
-        def files():
-            script = "cat /greeting /rows/file /anonymous/file"
+    def check_project(self, host, keeps_files):
+        def files(script="cat /greeting /rows/file /anonymous/file"):
             return host.kubectl("exec", "-n", "my-shop", "deploy/my-db", "--", "/bin/sh", "-c", script, check=False)
 
         def compose(arguments):
@@ -54,7 +60,11 @@ class Released(machines.Case):
         self.assertEqual(lab.until(files, host.logs), "from the image\nnamed\nanonymous\n")
         lab.until(lambda: "running" in compose("ps"), "the container's status")
         pod = compose("ps -q")
-        self.assertIn("the data in /cache exists only in the running container", compose("up -d"))
+        output = compose("up -d")
+        if keeps_files:
+            self.assertEqual(files("cat /file"), "container\n")
+        else:
+            self.assertIn("the data in /cache exists only in the running container", output)
         self.assertEqual(compose("ps -q"), pod)
         compose("up -d --force-recreate --volume-size 16Mi")
         self.assertEqual(files(), "from the image\nnamed\nanonymous\n")

@@ -211,10 +211,7 @@ class OneControlHost(StatusCase):
                input=Path(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]).read_bytes())
         self.check("clock", self.restarted(n1, LD_PRELOAD="/faketime.so", FAKETIME="+10m"), "ClockSkew n1", text="ahead")
 
-        # The same program with another version number.
-        version = c1.run("keelson version --client").split()[1].encode()
-        program = Path(lab.KEELSON).read_bytes().replace(version, b"9" + version[1:])
-        n1.run("cat > /newer; chmod +x /newer", text=False, input=program)
+        n1.run("cat > /newer; chmod +x /newer", text=False, input=lab.with_version(b"9"))
         self.check("version", commands(n1, "keelson down; /newer up", "keelson down; keelson up"), "VersionSkew n1")
 
         pki = n1.disk / "pki"

@@ -5,8 +5,8 @@ struct FlagReferencedFile {
   let flag: String
   let path: String
 
-  /// The path prefix of these files in a backup. Earlier releases, which may restore the backup
-  /// after a rollback, accept unknown entries only in `pki`.
+  /// The path prefix of these files in a backup. Stored format: unknown entries are valid only in
+  /// `pki`.
   static let entryPrefix = "pki/flag."
   private static let flags = [
     "audit-policy-file", "oidc-ca-file", "oidc-jwks-file", "resolv-conf",

@@ -30,8 +30,8 @@ struct HostCertificateSync {
       return try sync.run()
     }
     var outcome = Outcome()
-    // A certificate that only lacks a subject alternative name is not due. A control plane host of
-    // an older release omits a node's address and the host's uid from the certificates it signs.
+    // A certificate that only lacks a subject alternative name is not due. Stored format: a
+    // certificate may lack a node's address and the host's uid.
     let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {

@@ -58,19 +58,12 @@ extension HostStore {
   func revocationNotice(for host: Host, in directory: ClusterDirectory) async throws -> String {
     let records = try await records()
     let hosts = try records.allHosts(historyIn: directory)
-    let outdated = hosts.hosts.filter { records.reports[$0.uid] == nil }.map(\.name)
     var lines = ["Its certificates are revoked, and its open connections are closed."]
-    if !outdated.isEmpty {
-      lines = [
-        "Warning: these hosts accept its certificates until you upgrade them: "
-          + outdated.joined(separator: ", ") + ". All other hosts reject them."
-      ]
-    }
     let servers = hosts.serversWithoutHostCertificates(records.reports).map(\.name)
     if host.roles.isServer, !servers.isEmpty {
       lines.append(
-        "Warning: if \(host.name) ran an earlier release, its store and control plane certificates "
-          + "stay valid until you upgrade " + servers.joined(separator: ", ") + ".")
+        "Warning: store and control plane certificates without a host uid stay valid until these "
+          + "hosts have renewed theirs: " + servers.joined(separator: ", ") + ".")
     }
     if host.roles.contains(.controlPlane) {
       lines += [

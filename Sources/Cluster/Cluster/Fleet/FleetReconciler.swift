@@ -168,10 +168,9 @@ struct FleetReconciler {
         throw CommandError(
           "cannot join this host to the cluster: no healthy control plane host is available")
       }
-      // Create a token that can replace the host, which may have lost its disk. Use the environment
-      // variable, because older releases lack --replace and ignore the variable.
+      // Create a token that can replace the host, which may have lost its disk.
       let line = try bootstrapHost.runShellCommand(
-        "KEELSON_REPLACE=\(target.name) keelson token create --ttl 2m --roles \(target.roles)")
+        "keelson token create --ttl 2m --roles \(target.roles) --replace \(target.name)")
       try host.join(bootstrapHost.entry.host.address, tokenIn: line)
     case .start: try host.runShellCommand("keelson up")
     case .enableService: try host.enableService()

@@ -108,7 +108,6 @@ struct HealthEndpoint: Sendable {
       let url = try URL("https://\(host.address):\(port)\(Self.path.text)")
       let response = try await HTTPClient(loop: loop, settings: settings).send(
         "GET", url, timeout: Self.timeout)
-      if response.status == .notFound { return .unsupported }
       let body = try? JSONValue(parsing: response.body)
       return body.flatMap(HostHealth.init).map { .report($0) }
         ?? .failed(

@@ -23,8 +23,7 @@ struct SupervisorHeartbeat {
     }
   }
 
-  /// Removes the file. Without it, as with earlier releases, the supervisor counts as hung only if
-  /// a signal has stopped it.
+  /// Removes the file. Without it, the supervisor counts as hung only if a signal has stopped it.
   func remove() { try? Files.remove(path) }
 
   func isHung(_ supervisor: ProcessStatus) -> Bool {

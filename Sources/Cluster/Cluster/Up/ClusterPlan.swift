@@ -47,8 +47,8 @@ public struct ClusterPlan: Hashable, Sendable {
     var name: String
     var clientPort: UInt16
     var peerPort: UInt16
-    /// The port to which nodes connect. Nil for a cluster from an older release, until its next
-    /// start.
+    /// The port to which nodes connect. Stored format: `cluster.json` may lack it until the cluster
+    /// is stopped and started.
     var nodePort: UInt16?
 
     var clientURL: String { "https://127.0.0.1:\(clientPort)" }
@@ -144,8 +144,8 @@ public struct ClusterPlan: Hashable, Sendable {
 
   // MARK: - Files
 
-  /// The formats of `cluster.json`. The second is used only for plans that older releases would
-  /// misread.
+  /// The formats of `cluster.json`. The second is used only for plans that the first cannot
+  /// express.
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
@@ -153,8 +153,7 @@ public struct ClusterPlan: Hashable, Sendable {
     var object = JSONObject()
     object["format"] = .string(Self.formats[fitsFirstFormat ? 0 : 1])
     object["members"] = .array(members.map(\.json))
-    // Include the inactive nodes and API servers. An earlier version of `up` ignores `storeOnly`,
-    // adds the missing components, and rewrites the file without that field.
+    // Stored format: the lists include the inactive nodes and API servers.
     object["nodes"] = .strings(inactive?.nodes ?? nodes)
     object["components"] = .array(components.map(\.json))
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
@@ -217,7 +216,7 @@ public struct ClusterPlan: Hashable, Sendable {
     controllerFlags = value["controllerFlags"].flatMap([String: String].decode) ?? [:]
   }
 
-  /// Returns nil for a field that an earlier version did not write.
+  /// Returns nil for a field that the stored file lacks.
   private static func decodeField<Value>(
     _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
   ) throws(ClusterFileError) -> Value? {

@@ -178,8 +178,8 @@ struct ClusterPlanner {
       + (plan.isStoreOnly ? "" : "; nodes \(nodes)")
   }
 
-  /// Assigns each member its port for nodes. Running members of an earlier release have no such
-  /// port, so the ports are added only after the cluster has been stopped.
+  /// Assigns each member its port for nodes. Stored format: `cluster.json` may lack the ports. They
+  /// are added only after the cluster has been stopped.
   private func addNodePorts(to plan: inout ClusterPlan) throws {
     let processes = try ClusterProcesses(directory: directory)
     guard !plan.hasNodePorts, !plan.hasSingleCA, try !processes.isSupervised(),

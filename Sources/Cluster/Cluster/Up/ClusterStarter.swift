@@ -45,6 +45,9 @@ struct ClusterStarter {
 
   /// Continues the start after `runPreflightChecks` and `acquireLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
+    if let saved = try ClusterPlan.read(directory) {
+      try ClusterProcesses(directory: directory).requireSupportedVersions(saved)
+    }
     try checkSchedulerFile()
     try checkAPIServerFiles()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress

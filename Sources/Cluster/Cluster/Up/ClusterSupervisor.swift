@@ -174,8 +174,7 @@ final class ClusterSupervisor {
     }
   }
 
-  /// Restores the ownership of keys, because a key that a user or an earlier release has replaced
-  /// belongs to root.
+  /// Restores the ownership of keys, because a key that a user has replaced belongs to root.
   private func restoreKeyOwnership() {
     var hasCertificateAccess = false
     for row in rows {
@@ -239,7 +238,7 @@ final class ClusterSupervisor {
     guard let program else { return }
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
-    // The new binary keeps the PID, but its release may never update the heartbeat file.
+    // The new binary keeps the PID, and must not count as hung while it starts.
     heartbeat.remove()
     let error = Process.exec([program, "supervise", "--dir", directory.path])
     logger.error(

@@ -21,7 +21,7 @@ struct ProcessTable: Hashable, Sendable {
   }
 
   var rows: [Row]
-  /// The program that the supervisor executes on SIGHUP. Nil in tables of earlier versions.
+  /// The program that the supervisor executes on SIGHUP. Stored format: a table may lack it.
   var program: String?
 
   private static let format = "keelson.processes/1"

@@ -33,7 +33,7 @@ struct ProxyEnvironment {
     return environment.filter { !Self.isProxyVariable($0) } + saved
   }
 
-  /// Returns nil if no variables were saved, because an earlier release started the components.
+  /// Returns nil if no variables were saved.
   private func savedVariables() throws(Errno) -> [String]? {
     guard Files.exists(path) else { return nil }
     return try Files.read(path).text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)

@@ -25,7 +25,8 @@ public struct ComponentVersion {
     return try named.compactMap { name, process in
       guard let running = try ProcessCommandLine(process) else { return nil }
       let build = KeelsonExecutable(running.program).build
-      return ComponentVersion(name: name, version: build.version, commit: build.commit)
+      return ComponentVersion(
+        name: name, version: build.version ?? "unknown", commit: build.commit ?? "unknown")
     }
   }
 }

@@ -72,18 +72,12 @@ struct HostUpgrade {
     var observed = UpgradePlan()
     observed.isSupervised = try ClusterProcesses(directory: directory).isSupervised()
     observed.isSupervisorOutdated = changes.contains { $0.row == nil }
-    (observed.memberCount, observed.skipsBackup) = (plan.endpoints.count, skipsBackup)
+    observed.skipsBackup = skipsBackup
     observed.components = try (table ?? ClusterCommandLines(plan, directory: directory).table).rows
-      .map {
-        let name = $0.name
-        let change = changes.first { $0.name == name }
-        var component = UpgradePlan.Component(
-          name: name, isMember: isMember(name), isOutdated: change != nil)
-        if let change, component.isMember {
-          component.dropsRequests = !KeelsonExecutable(change.commandLine.program).supportsTakeover(
-            "apiserver")
-        }
-        return component
+      .map { row in
+        UpgradePlan.Component(
+          name: row.name, isMember: isMember(row.name),
+          isOutdated: changes.contains { $0.name == row.name })
       }
     return observed
   }
@@ -101,15 +95,23 @@ struct HostUpgrade {
 
   /// Throws if this binary cannot replace the one that is running.
   private func checkVersions(_ changes: [OutdatedProcess]) async throws {
+    try ClusterProcesses(directory: directory).requireSupportedVersions(plan)
     guard let change = changes.first(where: \.runsOtherProgram) else { return }
     let old = KeelsonExecutable(change.commandLine.program)
-    if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
+    if !plan.members.isEmpty, old.storeFormat ?? 0 > StoreConfiguration.newestFormat {
       throw CommandError(
         "cannot switch to this keelson binary: the running version may have written a newer "
           + "store data format than this binary can read",
         advice: "see 'keelson help upgrades' for how to roll back")
     }
-    guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
+    guard plan.membership != nil, !isForced else { return }
+    if let (store, records) = try await access.firstServingMember() {
+      await store.close()
+      if let violation = records.hostList.liveUpgradeViolation(records.reports) {
+        throw CommandError(violation)
+      }
+    }
+    guard !plan.roles.contains(.controlPlane) else { return }
     let client = BootstrapClient(directory: directory, loop: loop)
     for version in try await client.controlPlaneVersions(plan) {
       if let skewError = VersionSkew.skewViolation(
@@ -136,7 +138,7 @@ struct HostUpgrade {
   private func isMember(_ name: String) -> Bool { plan.members.contains { $0.name == name } }
 
   /// Prints how to update the add-ons. An upgrade does not change their objects, because other
-  /// hosts may still run the earlier release, and a rollback could not restore them.
+  /// hosts may not be upgraded yet, and a rollback could not restore them.
   func printOutdatedAddOns() async {
     guard plan.roles.contains(.controlPlane), let store = try? HostStore(access.client()) else {
       return
@@ -182,7 +184,9 @@ struct HostUpgrade {
           steps.printStep("previous version", "saved in \(directory.previous)")
         }
       case .renewCertificates:
-        try await makeClusterStarter().prepareCertificates(plan, isNew: false)
+        let starter = ClusterStarter(
+          directory: directory, loop: loop, options: try .empty(), steps: steps)
+        try await starter.prepareCertificates(plan, isNew: false)
       case .writeTable:
         if let previousTable {
           try directory.withFilesLocked { try files.write(previousTable, of: plan) }
@@ -193,8 +197,6 @@ struct HostUpgrade {
         for change in changes where change.row == nil {
           try await replace(supervisor: change.commandLine.process)
         }
-      case .moveAPIServers(let member):
-        if let table { try await redirectAPIServers(awayFrom: member, table) }
       case .replace(let name):
         if let row = table?[name] { try await replace(row) }
       case .updateRoles:
@@ -209,61 +211,26 @@ struct HostUpgrade {
     }
   }
 
-  private func makeClusterStarter() throws -> ClusterStarter {
-    ClusterStarter(directory: directory, loop: loop, options: try .empty(), steps: steps)
-  }
-
-  /// Whether a program can open the members' data. Format 4 is written only once the store's user
-  /// authentication is used.
-  private func canReadStore(_ program: KeelsonExecutable) async -> Bool {
-    let format = program.storeFormat
-    guard format < StoreConfiguration.newestFormat else { return true }
-    guard format >= 3, let client = try? access.client() else { return false }
-    let isUnused: Bool
-    do throws(StoreError) {
-      isUnused = try await client.sendAuthRequest(AuthStatusRequest()).authRevision == 1
-    } catch {
-      // A member that has not been upgraded does not implement this RPC (code 12). Authentication
-      // cannot be used while such a member exists.
-      if case .status(let status) = error { isUnused = status.code == 12 } else { isUnused = false }
-    }
-    await client.close()
-    return isUnused
-  }
-
-  /// Rolls back to the version from before the last upgrade, nodes first. Returns false if the
-  /// members were not rolled back, because that version cannot read their data format.
-  func rollBack() async throws -> Bool {
+  /// Rolls back to the version from before the last upgrade, nodes first.
+  func rollBack() async throws {
     var table = try previous.readProcessTable()
+    if let version = previous.program.build.version,
+      let reason = VersionSkew.unsupportedReason(of: previous.program.path, version: version)
+    {
+      throw CommandError(
+        "cannot roll back: \(reason)", advice: "see 'keelson help upgrades' for how to downgrade")
+    }
     let upLock = try directory.acquireUpLock()
     let lock = try await replacement.acquireLock()
-    let includesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
     let currentTable = try files.readProcessTable()
     // Add-ons may have been enabled or disabled since the upgrade.
     let addOns = currentTable.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
     table.rows = table.rows.filter { !$0.isAddOn } + addOns
-    if !includesMembers {
-      table.rows = table.rows.map { isMember($0.name) ? currentTable[$0.name] ?? $0 : $0 }
-    }
     let changes = try table.rows.compactMap(outdatedProcess)
     let rollback = try withCommandErrors(try makeUpgradePlan(changes, under: table).rollbackSteps)
     try await perform(rollback, changes, previousTable: table)
     try lock.unlock()
     try upLock.unlock()
-    return includesMembers
-  }
-
-  /// Replaces the API servers with processes that use every member except the named one.
-  private func redirectAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
-    let excluded = plan.members.first { $0.name == name }?.clientURL
-    var table = table
-    for (index, row) in table.rows.enumerated() where plan.isAPIServer(row) {
-      guard let flag = row.arguments.firstIndex(of: "--endpoints") else { continue }
-      table.rows[index].arguments[flag + 1] = plan.endpoints.filter { $0 != excluded }
-        .joined(separator: ",")
-    }
-    try directory.withFilesLocked { try files.write(table, of: plan) }
-    for row in table.rows where plan.isAPIServer(row) { try await replace(row) }
   }
 
   private func replace(_ row: ProcessTable.Row) async throws {
@@ -271,26 +238,19 @@ struct HostUpgrade {
     steps.printStep(row.name, try await replacement.replace(change.commandLine.process, by: row))
   }
 
-  /// Makes the supervisor execute the new binary. A supervisor of an earlier version exits on the
-  /// signal, and a new one is then started.
+  /// Makes the supervisor execute the new binary.
   private func replace(supervisor old: ProcessStatus) async throws {
     let processes = try ClusterProcesses(directory: directory)
     try processes.signal(old, .hangUp)
-    let isInPlace = try await loop.pollUntil(within: .seconds(10)) {
+    try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
         "timed out waiting for the cluster supervisor to restart with the new binary",
         advice: "see \(directory.logFile(of: "supervise"))")
     } _: { () -> Bool? in
-      guard let running = try ProcessCommandLine(old) else {
-        return try processes.isSupervised() ? nil : false
-      }
+      guard let running = try ProcessCommandLine(old) else { return nil }
       return try running.isRunningExecutable(try Machine.executablePath())
         && processes.isSupervised() ? true : nil
     }
-    if isInPlace {
-      steps.printStep("supervisor", "restarted with the installed binary")
-    } else {
-      try await makeClusterStarter().startSupervisor(plan)
-    }
+    steps.printStep("supervisor", "restarted with the installed binary")
   }
 }

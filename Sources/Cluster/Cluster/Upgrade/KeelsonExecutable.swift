@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgent
 
-/// A `keelson` executable of any version, which is run to find out what it supports.
+/// A `keelson` executable of any version, which is run to find out that version.
 struct KeelsonExecutable {
   let path: String
 
@@ -10,27 +10,21 @@ struct KeelsonExecutable {
     self.path = path
   }
 
-  /// The version and the commit. Each is `unknown` if the program does not report it.
-  var build: (version: String, commit: String) {
+  /// The version and the commit. Each is nil if the program does not report it.
+  var build: (version: String?, commit: String?) {
     let result = run("version", "--client")
-    func value(after prefix: String, in output: Bytes?) -> String {
+    func value(after prefix: String, in output: Bytes?) -> String? {
       let values = output?.text.split(byte: "\n").compactMap { $0.removingPrefix(prefix) }
-      return values?.first.map { String($0) } ?? "unknown"
+      return values?.first.map { String($0) }
     }
     return (
       value(after: "keelson ", in: result?.output), value(after: "commit ", in: result?.errors)
     )
   }
 
-  /// The newest store log format that the executable can read. The first release lacks
-  /// `--store-format`, and reads format 1.
-  var storeFormat: UInt64 {
-    UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "") ?? 1
-  }
-
-  /// Whether a subcommand can replace a running process without closing its sockets.
-  func supportsTakeover(_ subcommand: String) -> Bool {
-    run(subcommand, "--help")?.output.text.contains("--take-over") == true
+  /// The newest store log format that the executable can read.
+  var storeFormat: UInt64? {
+    UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "")
   }
 
   private func run(_ arguments: String...) -> SubprocessResult? {

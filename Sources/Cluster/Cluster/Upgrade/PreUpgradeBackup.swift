@@ -14,9 +14,6 @@ struct PreUpgradeBackup {
   let loop: EventLoop
   let steps: StepPrinter
 
-  /// gRPC's status code for an unknown method.
-  private static let unimplemented: UInt32 = 12
-
   private var access: StoreClientFactory {
     StoreClientFactory(plan: plan, directory: directory, loop: loop)
   }
@@ -51,9 +48,6 @@ struct PreUpgradeBackup {
           among: $0, newest: BackupDirectory.fileName(of: path), retention: settings.retention)
       }
       steps.printStep("backup", "saved in \(path)")
-    } catch StoreError.status(let status) where status.code == Self.unimplemented {
-      // A store that cannot write snapshots needs this upgrade, so do not block it.
-      steps.printStep("backup", "skipped: the running store is too old to write snapshots")
     } catch {
       throw CommandError(
         "the backup before the upgrade failed: \(error.messageWithoutAdvice)",

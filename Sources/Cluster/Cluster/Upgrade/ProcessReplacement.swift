@@ -100,9 +100,6 @@ struct ProcessReplacement {
     -> String?
   {
     guard plan.isAPIServer(row) || row.command[1] == "dns" else { return "" }
-    guard KeelsonExecutable(row.command[0]).supportsTakeover(row.command[1]) else {
-      return "that version cannot take over the listening sockets"
-    }
     do {
       try ProcessDescriptor(pid: old.pid).copyDescriptor(0).close()
       return nil

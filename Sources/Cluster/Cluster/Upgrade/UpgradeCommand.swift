@@ -18,7 +18,10 @@ extension Command {
     let changes = try upgrade.outdatedProcesses()
     let rows = changes.map {
       $0.runsOtherProgram
-        ? [$0.name, KeelsonExecutable($0.commandLine.program).build.version, "another program"]
+        ? [
+          $0.name, KeelsonExecutable($0.commandLine.program).build.version ?? "unknown",
+          "another program",
+        ]
         : [$0.name, ProductVersion.text, "other flags"]
     }
     if !rows.isEmpty {
@@ -40,7 +43,7 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson upgrade apply")
     flags.declare(
       "force", .boolean,
-      help: "upgrade even if a store member is down or the version skew is unsupported")
+      help: "upgrade even if a store member is down or another host has an unsupported version")
     flags.declare("skip-backup", .boolean, help: "do not take a backup before the upgrade")
     return flags
   } runOnCluster: { values, plan, directory, loop in
@@ -65,13 +68,10 @@ extension Command {
   } runOnCluster: { values, plan, directory, loop in
     let upgrade = HostUpgrade(
       plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
+    try await upgrade.rollBack()
     printOutput(
-      try await upgrade.rollBack()
-        ? "\nThe cluster supervisor was not rolled back. "
-          + "Reinstall the previous version before you run 'keelson up' again."
-        : "\nThe store members were not rolled back, because the previous version cannot "
-          + "read their data format. Keep this version installed; "
-          + "after keelson down and keelson up, all processes run it again.")
+      "\nThe cluster supervisor was not rolled back. "
+        + "Reinstall the previous version before you run 'keelson up' again.")
     return 0
   }
 

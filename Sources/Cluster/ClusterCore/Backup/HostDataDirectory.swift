@@ -6,7 +6,7 @@ public enum HostDataDirectory: Hashable, Sendable, CustomStringConvertible {
   case history
   case addOn(String)
 
-  /// The archive path prefix. Earlier releases accept unknown entries only below `volumesPrefix`.
+  /// The archive path prefix. Stored format: unknown entries are valid only below `volumesPrefix`.
   public static let prefix = BackupFormat.volumesPrefix + "host/"
   /// The entry with one line for each directory that the backup lacks.
   public static let omissionsPath = prefix + "omitted.txt"

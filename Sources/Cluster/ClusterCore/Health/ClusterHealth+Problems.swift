@@ -50,14 +50,14 @@ extension ClusterHealth {
   }
 
   /// Returns whether a report is still relevant. A failed connection to another host is ignored if
-  /// that host has no test pods, as with an earlier release, or has only just started.
+  /// that host has no test pods, or has only just started.
   private func isCurrent(_ report: ProblemReport) -> Bool {
     guard [.peerNetwork, .peerIngress].contains(report.problem.kind) else { return true }
     guard let peer = host(ofNode: report.problem.subject) else { return false }
     switch peer.response {
     case .report(let peerReport):
       return peerReport.hasTestPods && peerReport.uptimeSeconds ?? 0 >= Self.recoverySeconds
-    case .unsupported, .refused: return false
+    case .refused: return false
     case .failed, .unreachable: return true
     }
   }

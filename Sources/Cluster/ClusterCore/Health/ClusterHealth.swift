@@ -180,13 +180,19 @@ public struct ClusterHealth: Sendable {
         VersionSkew.skewViolation(to: version, roles: host.roles, controlPlane: $0) != nil
       }
       guard let other else { return nil }
+      let fix =
+        if [version, other].contains(where: VersionSkew.isTooOld) {
+          VersionSkew.offlineUpgradeAdvice
+        } else if VersionSkew.isOlder(version, other) {
+          "install a newer version on \(host.name), and run 'keelson upgrade' there"
+        } else {
+          "upgrade the control plane hosts, or roll back \(host.name): 'keelson help upgrades'"
+        }
       return HealthFinding(
         .versionSkew, host: host.name,
         "\(host.name) has version \(version), which is not supported with control plane version "
           + other,
-        fix: VersionSkew.isOlder(version, other)
-          ? "install a newer version on \(host.name), and run 'keelson upgrade' there"
-          : "upgrade the control plane hosts, or roll back \(host.name): 'keelson help upgrades'")
+        fix: fix)
     }
     guard unsupported.isEmpty else { return unsupported }
     return [

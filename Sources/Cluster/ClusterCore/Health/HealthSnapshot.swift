@@ -103,8 +103,6 @@ public struct ObservedHost: Sendable {
 
   public enum HealthQueryResult: Sendable {
     case report(HostHealth)
-    /// The host agent is from a release that does not report its health.
-    case unsupported
     /// The host is up, but nothing listens on the port.
     case refused
     /// The connection was accepted, but no valid response arrived.

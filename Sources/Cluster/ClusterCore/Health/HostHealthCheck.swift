@@ -68,19 +68,15 @@ struct HostHealthCheck {
     let title = "\(host.name) (\(host.address))"
     let tolerance = member?.isVoter == true ? cluster.toleranceText : ""
     switch host.response {
-    case .report, .unsupported: return notCheckedFinding("it runs an older release", fix: "")
     case .refused
     where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
       return makeFinding(
         .hostStopped, "Keelson is not running on \(title)" + tolerance,
         fix: "\(startFix)\nif the host was reinstalled, join it with a token from 'keelson token "
           + "create --replace \(host.name)'")
-    case .refused:
-      // Older releases listen on this port only on control plane hosts.
-      let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
-      if isControlPlane || isCurrent == true { return hostAgentDownFinding("is not running") }
-      return notCheckedFinding(
-        "it runs an older release, or its host agent is not running", fix: "")
+    case .refused, .report:
+      if isControlPlane || host.version != nil { return hostAgentDownFinding("is not running") }
+      return notCheckedFinding("its host agent is not running", fix: "")
     case .failed(let reason): return hostAgentDownFinding("does not respond: \(reason)")
     case .unreachable(let reason) where isAlive == false || isAlive == nil && isControlPlane:
       return makeFinding(

@@ -1,12 +1,12 @@
 import Base
 
-/// The status that a host agent records in the store for its host. Earlier releases record nothing.
+/// The status that a host agent records in the store for its host.
 public struct HostAgentReport: Hashable, JSONRecord {
   public var version: String
   /// Whether all client certificates of the host contain its uid.
   public var hasHostCertificates = false
   /// The generation of the CAs that the host trusts and that issued its certificates, or 0 while
-  /// the host is switching CAs. Nil for a release that does not report it.
+  /// the host is switching CAs. Nil if the stored report lacks it.
   public var caGeneration: Int64?
   /// The `ClusterSettings.id` that `state` refers to.
   public var settingsID = ""

@@ -8,7 +8,7 @@ public struct HostMembershipHistory: Hashable, Sendable {
   /// The hosts that were seen in the host list and are not known to be removed, by uid.
   private var seen: [String: Host] = [:]
   public private(set) var removed: Set<String> = []
-  /// The revocations by uid. A host that an earlier release removed may have none.
+  /// The revocations by uid. Stored format: a removed host may have none.
   public private(set) var revocations: [String: HostRevocation] = [:]
 
   public enum RegistrationState: Hashable, Sendable {
@@ -85,8 +85,7 @@ public struct HostMembershipHistory: Hashable, Sendable {
   public func registration(of host: Host, in hostList: HostList) -> RegistrationState {
     if removed.contains(host.uid) { return .removed }
     if hostList[host.name]?.uid == host.uid { return .registered }
-    // A short uid comes from an older release, which may have removed the host without recording
-    // the removal.
+    // Stored format: a host with a short uid may have been removed without a tombstone.
     guard host.uid.utf8.count == Host.uidLength || seen[host.uid] != nil else { return .removed }
     let other = excludingRemovedHosts(hostList).hosts.first {
       $0.name == host.name || $0.address == host.address || $0.podRangeIndex == host.podRangeIndex

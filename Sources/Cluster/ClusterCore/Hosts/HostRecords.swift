@@ -10,7 +10,7 @@ public struct HostRecords: Hashable, Sendable {
   /// The host agents' reports by host uid.
   public private(set) var reports: [String: HostAgentReport] = [:]
   /// The uids of hosts that have a tombstone (a key that marks a removal), or whose record was seen
-  /// to be deleted or replaced. Older releases write no tombstones.
+  /// to be deleted or replaced. Stored format: a removed host may have no tombstone.
   public private(set) var removed: Set<String> = []
 
   public enum Write: Hashable, Sendable {

@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// The data about a removed host that is needed to reject certificates without a host uid. Earlier
-/// releases issued such certificates, so only their CN and their age identify them.
+/// The data about a removed host that is needed to reject certificates without a host uid. Stored
+/// format: only the CN and the age identify such a certificate.
 public struct HostRevocation: Hashable, Sendable {
   public let name: String
   public let roles: HostRoles

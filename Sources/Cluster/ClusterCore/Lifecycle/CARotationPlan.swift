@@ -13,7 +13,7 @@ public struct CARotationPlan: Hashable, Sendable {
   public var isForced = false
   public var bug: LifecycleBug?
 
-  /// The names of the other hosts that report which CAs they use.
+  /// The names of the other hosts, and their progress in switching CAs.
   public struct HostRotationProgress: Hashable, Sendable {
     public private(set) var all: [String] = []
     /// The hosts that do not use the store's current CAs.
@@ -27,12 +27,8 @@ public struct CARotationPlan: Hashable, Sendable {
       generation: Int64
     ) {
       for host in list.hosts where host.name != localHost {
-        // Skip hosts of earlier releases, which report no generation. A host without any report is
-        // from an earlier release if its uid is short.
-        let initial: Int64? = host.uid.utf8.count == Host.uidLength ? 0 : nil
-        guard let applied = reports[host.uid].map(\.caGeneration) ?? initial else { continue }
         all.append(host.name)
-        if applied != generation { pending.append(host.name) }
+        if reports[host.uid]?.caGeneration ?? 0 != generation { pending.append(host.name) }
       }
     }
   }

@@ -7,7 +7,6 @@ public struct UpgradePlan: Hashable, Sendable {
   public var components: [Component] = []
   public var isSupervised = true
   public var isSupervisorOutdated = false
-  public var memberCount = 1
   public var skipsBackup = false
   public var bug: LifecycleBug?
 
@@ -15,9 +14,6 @@ public struct UpgradePlan: Hashable, Sendable {
     public let name: String
     public let isMember: Bool
     public let isOutdated: Bool
-    /// Whether the process exits without responding to in-flight requests, as a store member of the
-    /// first release does.
-    public var dropsRequests = false
 
     public init(name: String, isMember: Bool, isOutdated: Bool) {
       (self.name, self.isMember, self.isOutdated) = (name, isMember, isOutdated)
@@ -28,7 +24,7 @@ public struct UpgradePlan: Hashable, Sendable {
     /// Fails unless every member serves requests, because the store could otherwise lose quorum.
     case checkMembers
     /// Fails if this binary cannot read the store's data or the API server's configuration files,
-    /// or cannot work with the control plane.
+    /// or cannot work with the running processes or the other hosts.
     case checkVersions
     case backUp
     case savePreviousVersion
@@ -36,8 +32,6 @@ public struct UpgradePlan: Hashable, Sendable {
     /// Writes the process table of the version that is to run.
     case writeTable
     case replaceSupervisor
-    /// Replaces the API servers with processes that use every member except this one.
-    case moveAPIServers(awayFrom: String)
     /// Replaces the process if it differs from the process table.
     case replace(String)
     /// Gives the components the store permissions that this version needs.
@@ -50,7 +44,7 @@ public struct UpgradePlan: Hashable, Sendable {
   /// Returns the steps of `keelson upgrade plan`, which change nothing.
   public func checkSteps() throws(LifecycleError) -> [Step] {
     guard isSupervised else { throw .notRunning }
-    return (outdatedMembers.isEmpty ? [] : [.checkMembers]) + [.checkVersions]
+    return [.checkVersions] + (outdatedMembers.isEmpty ? [] : [.checkMembers])
   }
 
   /// Returns the steps of `keelson upgrade apply`.
@@ -64,14 +58,8 @@ public struct UpgradePlan: Hashable, Sendable {
   /// The steps that replace the processes, members first.
   public var replacementSteps: [Step] {
     var steps: [Step] = [.writeTable] + (isSupervisorOutdated ? [.replaceSupervisor] : [])
-    for member in outdatedMembers {
-      if memberCount > 1, member.dropsRequests {
-        // An API server of this version needs its permissions before it can become ready.
-        steps += [.updateRoles, .moveAPIServers(awayFrom: member.name)]
-      }
-      steps += stepsForReplacement(of: member)
-    }
-    return steps + [.updateRoles, .writeTable]
+    steps += outdatedMembers.flatMap(stepsForReplacement)
+    return steps + [.updateRoles]
       + components.filter { !$0.isMember }.flatMap(stepsForReplacement) + [.labelNode]
   }
 

@@ -6,7 +6,7 @@ public struct ProcessSample: Hashable, Sendable {
   public var cpuTime: Duration
 
   public enum LivenessProbeState: Hashable, Sendable {
-    /// The process does not handle probes. It may be of an earlier release.
+    /// The process does not handle probes.
     case unsupported
     /// The process has handled every probe that it received.
     case idle

@@ -28,7 +28,7 @@ extension ClusterDirectory {
       throw InvalidFlagError("--ignore-restore applies only to store and control plane hosts")
     }
     try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
-    // Undo the removal that earlier releases record when a restore stops this host.
+    // Stored format: a host that a restore has stopped may be recorded as removed.
     var history = try HostMembershipHistory(in: self)
     guard history.removed.contains(host.uid) else { return }
     history.forgetRemoval(of: host.uid)

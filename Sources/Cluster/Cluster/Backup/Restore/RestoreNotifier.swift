@@ -22,8 +22,6 @@ struct RestoreNotifier {
     var replaced = saved
     replaced.update(servers: membership.servers)
     if replaced != saved { try replaced.save(in: directory) }
-    // Do not use the field `address`, because a receiver of an earlier release would stop
-    // unconditionally.
     let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
     let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
       let client = BootstrapClient(directory: directory, loop: loop)

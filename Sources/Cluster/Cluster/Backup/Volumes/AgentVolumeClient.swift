@@ -99,11 +99,6 @@ struct AgentVolumeClient: VolumeBackupSource {
   }
 
   private static func commandError(_ status: StatusCode, body: Bytes) -> CommandError {
-    if [.methodNotAllowed, .notFound, .contentTooLarge].contains(status) {
-      return CommandError(
-        "the node agent's version cannot copy volumes",
-        advice: "run 'keelson upgrade apply' on that node")
-    }
     let message = body.text.prefix(1000).filter { !$0.isNewline }
     return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
   }

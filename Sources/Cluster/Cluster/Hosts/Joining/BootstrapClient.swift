@@ -42,6 +42,12 @@ struct BootstrapClient {
           "check the address, or run 'keelson token create' on a control plane host for a new token"
       )
     }
+    // An older control plane would admit this host, because its own policy is more permissive.
+    if let violation = VersionSkew.liveUpgradeViolation(
+      of: "the control plane", version: response["version"]?.string ?? "unknown")
+    {
+      throw CommandError(violation)
+    }
     let (now, serverTime) = (Machine.wallTime(), response["time"]?.int64 ?? 0)
     let skew = Self.clockSkewMax.milliseconds
     guard (now.milliseconds - skew...now.milliseconds + skew).contains(serverTime) else {

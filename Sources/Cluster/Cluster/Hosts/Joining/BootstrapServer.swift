@@ -217,11 +217,6 @@ struct BootstrapServer: Sendable {
       ?? VersionSkew.skewViolation(
         to: version, roles: host.roles, controlPlane: ProductVersion.text)
     if let validationError { throw Rejection(message: validationError) }
-    if try ClusterPlan.readExisting(in: directory).network.bgp.isEnabled,
-      let validationError = VersionSkew.bgpUnsupportedReason(version: version)
-    {
-      throw Rejection(message: validationError)
-    }
     return (host, grant)
   }
 

@@ -187,13 +187,6 @@ private struct SettingsCommandRunner {
     guard !plan.nodeSettings.usesCNIPlugins else {
       throw CommandError("cannot change the overlay of a cluster that uses CNI plugins")
     }
-    // Releases that support test pods also support this setting, so `hasTestPods` serves as a
-    // version check.
-    if let old = nodes.first(where: { $0.report?.hasTestPods == false }) {
-      throw CommandError(
-        "cannot change the overlay: \(old.name) runs an earlier release, or is only starting",
-        advice: "upgrade that host, then run the command again")
-    }
     let network = try plan.requireMembership().hostNetwork
     if overlay.isEmpty, !plan.network.bgp.isEnabled,
       let remoteNode = nodes.first(where: { IPv4Address($0.address).map(network.contains) == false }
@@ -264,7 +257,6 @@ private struct SettingsCommandRunner {
     case .pending: ["Pending", "has not applied the settings yet; it may be off"]
     case .waiting(let reason): ["Waiting", reason]
     case .failed(let reason): ["Failed", reason]
-    case .unsupported: ["Unsupported", "its release is too old; it applies them after an upgrade"]
     }
   }
 }

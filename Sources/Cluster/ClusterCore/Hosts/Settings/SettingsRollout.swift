@@ -13,8 +13,6 @@ public struct SettingsRollout: Hashable, Sendable {
     case pending
     case waiting(String)
     case failed(String)
-    /// The host has never reported, so it has not run a release that applies cluster settings.
-    case unsupported
   }
 
   /// `reports` are by uid, and `lockHolder` is the uid of the host that is applying the settings.
@@ -25,8 +23,7 @@ public struct SettingsRollout: Hashable, Sendable {
 
   public func state(of host: Host) -> State {
     if lockHolder == host.uid { return .applying }
-    guard let report = reports[host.uid] else { return .unsupported }
-    guard report.settingsID == id else { return .pending }
+    guard let report = reports[host.uid], report.settingsID == id else { return .pending }
     switch report.state {
     case .applied: return .applied(overrides: report.overrides)
     case .waiting: return .waiting(report.reason)

@@ -48,7 +48,7 @@ extension ModelCluster {
     case .replace(let name): replaceComponent(name, on: host)
     case .updateRoles:
       if hosts[host].roles.contains(.controlPlane) { _ = try storeIndex(for: host) }
-    case .checkVersions, .replaceSupervisor, .moveAPIServers, .labelNode: break
+    case .checkVersions, .replaceSupervisor, .labelNode: break
     }
     return []
   }
