@@ -1,4 +1,4 @@
-"""Records the samples of a release: KEELSON=RELEASED_PROGRAM python3 record.py NUMBER
+"""Records the samples of a release: KEELSON=RELEASED_PROGRAM python3 record.py NUMBER hosts|cluster
 
 It needs root, and writes the archives that README.md describes beside this file.
 """
@@ -84,7 +84,7 @@ def record_cluster(host: Machine) -> None:
     host.run("mkdir -p /sample/my_shop; cd /sample/my_shop; cat > compose.yaml; keelson compose up -d --volume-size 16Mi",
              input=COMPOSE)
     host.kubectl("exec", "-n", "my-shop", "deploy/my-db", "--", "/bin/sh", "-c",
-                 "echo named > /rows/file; echo anonymous > /anonymous/file")
+                 "echo named > /rows/file; echo anonymous > /anonymous/file; echo container > /file")
     host.kubectl("apply", "-f-", input=DEFINITION)
     host.kubectl("wait", "--for=condition=Established", "crd/widgets.example.com")
     host.kubectl("apply", "--server-side", "-f-", input=json.dumps(WIDGET))
@@ -126,11 +126,10 @@ def record_hosts(first: Machine) -> None:
 
 
 def record() -> int:
-    for recorder in record_hosts, record_cluster:
-        with Machine("first", 1) as host:
-            recorder(host)
+    with Machine("first", 1) as host:
+        {"hosts": record_hosts, "cluster": record_cluster}[sys.argv[2]](host)
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(machines.main(record) if len(sys.argv) == 2 else __doc__)
+    sys.exit(machines.main(record) if len(sys.argv) == 3 else __doc__)

@@ -70,7 +70,7 @@ import Testing
     }
   }
 
-  @Test func `every page of an earlier release still exists`() throws {
+  @Test func `every page of the last release still exists`() throws {
     let released = try Files.read(Self.root + "/Fixtures/released/manual-pages.txt").text
     let topics = Set(released.split(whereSeparator: \.isNewline).map(String.init))
     #expect(topics.count > 50)

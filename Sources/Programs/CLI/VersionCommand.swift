@@ -23,7 +23,7 @@ extension Command {
         printOutput("\(StoreConfiguration.newestFormat)")
         return 0
       }
-      // Scripts and older releases parse standard output, so the details go to standard error.
+      // Scripts and `keelson upgrade` parse standard output, so the details go to standard error.
       printOutput("keelson \(ProductVersion.text)")
       if values.boolean("short") { return 0 }
       if !buildCommit.isEmpty { printError("commit \(buildCommit)") }

@@ -3,7 +3,7 @@ import Base
 /// One page of the manual, as `keelson help TOPIC` prints it.
 public struct ManualPage: Sendable {
   public let topic: String
-  /// Other names for the topic, including those of earlier releases.
+  /// Other names for the topic.
   public let aliases: [String]
   public let chapter: String
   let source: String

@@ -8,7 +8,7 @@ import Linux
 
 extension Command {
   static let dashboard = Command(
-    "dashboard", aliases: ["page"],
+    "dashboard",
     summary: "Print a single-use sign-in link for the web dashboard."
   ) {
     var flags = FlagSet(command: "keelson dashboard")
@@ -25,7 +25,7 @@ private func printDashboardLink(from client: APIClient) async throws {
   let server = client.context.server
   let notServed = CommandError(
     "the API server at \(server.authority) does not serve the dashboard",
-    advice: "if it is an older Keelson version, run 'keelson upgrade apply' on its host")
+    advice: "check that the kubeconfig's context selects a Keelson cluster")
   let link: JSONValue
   do {
     link = try await client.create([:], in: "/page/api/links")
