@@ -77,6 +77,8 @@ def pack(host: Machine, name: str, paths: str) -> None:
 
 
 def record_cluster(host: Machine) -> None:
+    busybox = Path(lab.need("busybox", "busybox-static")).read_bytes()
+    host.run("cat > /bin/busybox; chmod 755 /bin/busybox", input=busybox, text=False)
     create_cluster(host, "up --members 1")
     host.run("keelson image load", input=image(), text=False)
     # The registry's own image is too large to keep. Disabling the add-on removes it and keeps the claim.

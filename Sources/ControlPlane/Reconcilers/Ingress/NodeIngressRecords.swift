@@ -94,10 +94,8 @@ enum NodeIngressRecords {
   private static func recordNames(
     on node: String, affectedBy before: IngressReport, _ after: IngressReport, in view: ClusterView
   ) -> [String] {
-    let affectsAll =
-      before.failure != after.failure || before.supportsFilters != after.supportsFilters
-      || before.version != after.version
-    let revision = affectsAll ? Int64.min : min(before.revision, after.revision)
+    let revision =
+      before.failure != after.failure ? Int64.min : min(before.revision, after.revision)
     var names = Set(before.problems.keys).union(after.problems.keys).filter {
       before.problems[$0] != after.problems[$0]
         && view[.desiredIngress(node: node, name: $0)] != nil
