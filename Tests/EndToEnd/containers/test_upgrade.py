@@ -80,7 +80,7 @@ class TooOld(Case):
             relabeled.write_bytes(lab.with_version(b"0.0"))
             relabeled.chmod(0o755)
         self.start(OLD or relabeled)
-        self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
+        self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$$$; exec sleep 3600")
         first = int(lab.until(lambda: lab.run(*self.command, "logs", "deployment/web", check=False).stdout, "the pod's log"))
         self.install(lab.KEELSON)
         assert_refused("process s1", "upgrade plan", "upgrade apply", "upgrade apply --force", "up", "up --restart")
