@@ -115,6 +115,18 @@ import Testing
     }
   }
 
+  @Test(arguments: ["system:masters", "system:node:n1", "keelson:addon:monitoring"])
+  func `no mapping yields a reserved user or group`(name: String) throws {
+    let (head, tail) = (name.prefix(3), JSONValue.string(String(name.dropFirst(3))))
+    for mapping in ["{claim: x, prefix: '\(head)'}", "{expression: \"'\(head)' + claims.x\"}"] {
+      for fields in ["username: \(mapping)", "\(Self.username), groups: \(mapping)"] {
+        let entry = "\(Self.issuer), claimMappings: {\(fields)}"
+        #expect(try user(entry, ["x": tail]) == nil)
+        #expect(try user(entry, ["x": "tems"]) != nil)
+      }
+    }
+  }
+
   @Test func `a rule that is false or fails rejects the token`() throws {
     let entry = """
       \(Self.minimal), claimValidationRules: [{expression: "claims.exp - claims.nbf <= 60"}], \

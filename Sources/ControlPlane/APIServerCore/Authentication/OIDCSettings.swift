@@ -79,8 +79,21 @@ public struct OIDCSettings: Equatable, Sendable {
     }
     user.extra.sort { $0.name < $1.name }
     try Self.check(userRules, on: AuthenticationExpression.value(of: user))
-    user.groups = user.groups.filter { $0 != UserInfo.authenticated } + [UserInfo.authenticated]
+    user.groups.removeAll { $0 == UserInfo.authenticated }
+    try Self.rejectReservedNames(of: user)
+    user.groups.append(UserInfo.authenticated)
     return user
+  }
+
+  /// These names have built-in permissions, some of which RBAC cannot revoke.
+  private static func rejectReservedNames(of user: UserInfo) throws(InvalidTokenError) {
+    for name in [user.name] + user.groups {
+      for prefix in ["system:", "keelson:addon:"] where name.hasPrefix(bytes: prefix) {
+        throw InvalidTokenError(
+          "the token has the user or group \(GoStringFormatting.quoted(name)), but names that "
+            + "start with \(prefix) are reserved; configure a prefix for the claim")
+      }
+    }
   }
 
   private func validate(_ claims: Claims) throws(InvalidTokenError) {
