@@ -19,6 +19,8 @@ final class RecordedCluster {
   var now = WallTime(milliseconds: 1_000_000)
   /// A kind that the user of the requests may not read.
   var forbiddenResource = ""
+  /// A verb that the user of the requests lacks.
+  var forbiddenVerb = ""
   private var userAgent = "kubectl"
   private var existing: Set<StoreKey> = []
 
@@ -59,9 +61,9 @@ final class RecordedCluster {
   func reader(_ route: String, _ query: String) throws -> HistoryReader {
     let target = try #require(APIRequestTarget("\(HistoryRequest.root)/\(route)?\(query)"))
     let request = HistoryRequest(target, user: "admin", view: cluster.view, revision: revision) {
-      [forbiddenResource] in
+      [forbiddenResource, forbiddenVerb] in
       guard case .resource(let resource) = $0.target else { return true }
-      return resource.plural != forbiddenResource
+      return resource.plural != forbiddenResource && $0.verb != forbiddenVerb
     }
     return try HistoryReader(#require(request), of: log, purges: [:], now: now)
   }

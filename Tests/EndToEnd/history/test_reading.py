@@ -128,6 +128,27 @@ class Secrets(Case):
         self.assertIn("kubernetes-admin purged its history", self.fails("get", "secret/db", "--at", first))
         self.assertIn("does not have its earlier version", self.fails("undo", "secret/db", "--yes"))
 
+    def test_earlier_values_need_their_own_verb(self):
+        path = f"/api/v1/namespaces/{self.namespace}/secrets"
+        before = self.revision()
+        self.create(manifest("Secret", "oops", data={"password": "bGVha2Vk"}))
+        revision = self.revision()
+        self.kubectl("delete", "secret", "oops")
+        for role in "edit", "admin":
+            user, as_user = self.user(role, role)
+            for command in (("get", "secret/oops", "--at", revision), ("get", "secrets", "--at", revision),
+                            ("diff", "secret/oops", "--from", revision), ("undo", "secret/oops", "--yes"),
+                            ("undo", "--since", revision, "--dry-run")):
+                self.assertIn("the verb read-history", self.fails(*command, as_user))
+            for query in f"resourceVersion={revision}&resourceVersionMatch=Exact", f"resourceVersion={before}&watch=1&timeoutSeconds=1":
+                done = self.kubectl("get", "--raw", f"{path}?{query}", as_user, check=False)
+                self.assertIn("the verb read-history", done.stdout + done.stderr)
+        self.kubectl("create", "role", "old", "--verb=read-history", "--resource=secrets")
+        self.kubectl("create", "rolebinding", "old", "--role=old", f"--user={user}")
+        self.assertIn("bGVha2Vk", self.keelson("get", "secret/oops", "--at", revision, "-o", "json", as_user))
+        self.keelson("undo", "secret/oops", "--yes", as_user)
+        self.assertEqual(self.get("oops", "secrets")["data"], {"password": "bGVha2Vk"})
+
 
 class Successor(Case):
     def test_a_new_namespace_does_not_expose_the_old_one(self):

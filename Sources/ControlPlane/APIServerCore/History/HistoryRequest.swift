@@ -41,7 +41,11 @@ public struct HistoryRequest: Sendable {
   }
 
   public func requirePermission(_ attributes: AccessAttributes) throws(APIStatus) {
-    if !allows(attributes) { throw Authorization.forbidden(UserInfo(name: user), attributes) }
+    if !allows(attributes) { throw forbidden(attributes) }
+  }
+
+  public func forbidden(_ attributes: AccessAttributes, _ reason: String = "") -> APIStatus {
+    Authorization.forbidden(UserInfo(name: user), attributes, reason)
   }
 
   public static func unavailable(_ reason: String) -> APIStatus {

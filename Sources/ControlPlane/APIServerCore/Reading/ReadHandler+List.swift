@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import HTTP
 import Objects
+import ReconcilerKit
 import Schemas
 
 /// The progress of a list that is read from the store at an old revision, page by page.
@@ -130,7 +131,14 @@ struct ListParameters: Sendable {
     switch exchange.lastResult {
     case .range(let page):
       exchange.lastResult = nil
-      if let verdict = try addPage(page, at: revision, &progress, serving) { return verdict }
+      let verdict = try addPage(page, at: revision, &progress, serving)
+      if EarlierSecretAccess.isDenied(for: scope, exchange.user, serving),
+        progress.found.contains(where: { serving.view[$0.key]?.modRevision != $0.revision })
+      {
+        let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }
+        return .respond((status ?? EarlierSecretAccess.expired(revision)).response)
+      }
+      if let verdict { return verdict }
     case .compacted:
       // Respond directly, because a retry with a newer cache cannot undo a compaction.
       let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }

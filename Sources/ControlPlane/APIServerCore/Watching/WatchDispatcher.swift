@@ -102,9 +102,14 @@ struct WatchDispatcher: Sendable {
       phase = .objects(objects, marksEnd: marksEnd, then: cache.recentChanges.end)
     case .now: phase = .lagging(cache.recentChanges.end)
     case .after(let revision):
-      guard let resumed = cache.recentChanges.resumePoint(after: revision, of: plan.scope.kind)
+      let resumed = cache.recentChanges.resumePoint(after: revision, of: plan.scope.kind)
+      guard let resumed,
+        plan.mayReplayEarlierVersions
+          || !EarlierSecretAccess.replaysEarlierVersion(from: resumed.number, plan.scope, cache)
       else {
-        let status = Self.tooOldError(revision, cache.recentChanges)
+        let status =
+          resumed == nil
+          ? Self.tooOldError(revision, cache.recentChanges) : EarlierSecretAccess.expired(revision)
         effects.append(.body(id, style.encodeError(status), isLast: false))
         effects.append(.body(id, Bytes(), isLast: true))
         return effects

@@ -9,6 +9,7 @@ public struct WatchParameters: Sendable {
   let allowsBookmarks: Bool
   /// The watch ends after this time, and its client starts a new one.
   let lifetime: Duration
+  let mayReplayEarlierVersions: Bool
   var warnings: [String] = []
 
   enum StartPosition: Equatable, Sendable {
@@ -50,6 +51,8 @@ extension ReadHandler {
     return .watch(
       WatchParameters(
         scope: scope, representation: representation, start: start,
-        allowsBookmarks: options.allowsBookmarks, lifetime: .seconds(seconds)))
+        allowsBookmarks: options.allowsBookmarks, lifetime: .seconds(seconds),
+        mayReplayEarlierVersions: !EarlierSecretAccess.isDenied(for: scope, exchange.user, serving))
+    )
   }
 }

@@ -26,6 +26,7 @@ extension HistoryReader {
         .compactMap { version(of: $0, at: revision) }
     }
     let items = try entries.map { entry -> JSONValue in
+      if !mayReadValues(entry), let key = key(of: entry) { throw earlierValuesForbidden(of: key) }
       var json = key(of: entry).map(identityJSON) ?? JSONObject()
       addAttribution(&json, to: index.versions(from: entry).first { !isStatusUpdate($0) } ?? entry)
       json["content"] = .object(try desiredStateFields(entry))
@@ -50,21 +51,31 @@ extension HistoryReader {
     {
       changed[index.key(of: entry)] = key(of: entry)
     }
+    var omitsValues = false
     let items = try changed.sorted { $0.key < $1.key }.compactMap { bytes, key -> JSONValue? in
       // Skip an object whose earlier state is unknown because it was purged.
       if purges[bytes].map(log.firstKnownRevision) ?? 0 > min(from, to) { return nil }
       let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
-      let fields = FieldChange.allChanges(
-        from: try old.map(desiredStateFields), to: try new.map(desiredStateFields))
-      guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
+      var fields: [FieldChange] = []
+      // Even without values, a comparison would confirm a guess that the user has written.
+      if [old, new].compactMap(\.self).allSatisfy(mayReadValues) {
+        fields = FieldChange.allChanges(
+          from: try old.map(desiredStateFields), to: try new.map(desiredStateFields))
+        guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
+      } else {
+        guard named == nil else { throw earlierValuesForbidden(of: key) }
+        omitsValues = true
+      }
       var json = identityJSON(of: key)
       json["action"] = old == nil ? "created" : new == nil ? "deleted" : "updated"
       json["fields"] = .array(fields.map { $0.json(of: key.kind) })
       return .object(json)
     }
+    let omissions =
+      omitsValues ? ["Secrets are not compared: \(EarlierSecretAccess.requirement)"] : []
     return [
       "from": .number(from), "to": .number(to), "items": .array(items),
-      "warnings": .strings(purgeWarnings(after: min(from, to))),
+      "warnings": .strings(purgeWarnings(after: min(from, to)) + omissions),
     ]
   }
 

@@ -21,6 +21,7 @@ final class HistoryReader {
   /// The only selected object, if the request has a `name`.
   let named: ObjectKey?
   private var firstReadable: [ObjectKey: Int64] = [:]
+  private var firstWithReadableValues: [ObjectKey: Int64] = [:]
   private var objectKeys: [Int32: ObjectKey?] = [:]
   private(set) var bytesRead = 0
 
@@ -101,7 +102,7 @@ final class HistoryReader {
     guard let key = key(of: entry) else { return false }
     let isByName = key == named || key.kind == .namespace
     let subject = isByName ? key : ObjectKey(key.kind, namespace: key.namespace, name: "")
-    let first = firstReadable[subject] ?? firstReadableRevision(subject)
+    let first = firstReadable[subject] ?? firstRevision(for: isByName ? "get" : "list", subject)
     firstReadable[subject] = first
     // A removal that was detected by a list may be recorded long after the namespace was deleted,
     // so use the revision of the previous entry.
@@ -109,10 +110,30 @@ final class HistoryReader {
     return ((isMissing ? index.previousVersion(entry) : nil) ?? entry).revision >= first
   }
 
-  /// Returns the first revision from which the user may read the object's history. A RoleBinding
-  /// gives no access to an earlier namespace with the same name.
-  private func firstReadableRevision(_ key: ObjectKey) -> Int64 {
-    let verb = key.name.isEmpty ? "list" : "get"
+  /// Whether the user may see, compare and restore the values of a version that `mayRead` allows.
+  func mayReadValues(_ entry: Entry) -> Bool {
+    guard let key = key(of: entry), key.kind == .secret,
+      index.entry(of: index.key(of: entry))?.position != entry.position
+    else { return true }
+    return mayReadEarlierValues(of: key, from: entry.revision)
+  }
+
+  /// Whether the user may read the values that an object has had since a revision.
+  func mayReadEarlierValues(of key: ObjectKey, from revision: Int64) -> Bool {
+    guard key.kind == .secret else { return true }
+    let first = firstWithReadableValues[key] ?? firstRevision(for: EarlierSecretAccess.verb, key)
+    firstWithReadableValues[key] = first
+    return revision >= first
+  }
+
+  func earlierValuesForbidden(of key: ObjectKey) -> APIStatus {
+    request.forbidden(
+      Self.accessAttributes(EarlierSecretAccess.verb, key), EarlierSecretAccess.requirement)
+  }
+
+  /// Returns the first revision from which the user has a permission on the object's history. A
+  /// RoleBinding gives no access to an earlier namespace with the same name.
+  private func firstRevision(for verb: String, _ key: ObjectKey) -> Int64 {
     if request.allows(AccessAttributes(verb, key.kind, in: nil, name: key.name)) { return 0 }
     guard request.allows(Self.accessAttributes(verb, key)) else { return .max }
     guard let namespace = request.view[ObjectKey(.namespace, name: key.scope)] else { return .max }

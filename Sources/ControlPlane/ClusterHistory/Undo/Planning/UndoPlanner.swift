@@ -69,6 +69,9 @@ struct UndoPlanner {
     guard !undo.isVersionMissing else {
       return plan.problems.append("\(title): the history does not have its earlier version")
     }
+    guard try mayRestoreValues(undo) else {
+      return plan.problems.append("\(title): \(EarlierSecretAccess.requirement)")
+    }
     // If the history has a newer version than the cache, the stored value is unreadable: the cache
     // keeps the last readable version.
     if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
@@ -106,6 +109,16 @@ struct UndoPlanner {
     plan.conflicts += undo.conflicts.map { "\(title): \($0)" }
     writes.append(
       PlannedWrite(key: key, live: undo.live, target: target, managedFields: undo.managedFields))
+  }
+
+  /// Throws instead of returning false if the undo covers only Secrets. The result must not depend
+  /// on any value, because "nothing to undo" would confirm a guess that the user has written.
+  private func mayRestoreValues(_ undo: RevertedObjectState) throws -> Bool {
+    guard undo.target != nil, let first = selection.firstEntries[undo.key] else { return true }
+    let oldest = reader.versionReplaced(by: first) ?? first
+    if reader.mayReadEarlierValues(of: undo.key, from: oldest.revision) { return true }
+    guard reader.kind != .secret else { throw reader.earlierValuesForbidden(of: undo.key) }
+    return false
   }
 
   /// Returns the writes that the API allows for a change, and reports the others as problems.
