@@ -27,37 +27,35 @@ import Testing
       json: json.object ?? JSONObject(), createRevision: 1, modRevision: 1)
   }
 
-  @Test(arguments: [
-    ("allowlist-source-range", ""), ("denylist-source-range", ""), ("whitelist-source-range", " "),
-  ])
-  func `blocks only a class like ingress-nginx if that denies`(name: String, value: String) {
-    let json = ingress([name: value]).json
-    #expect(IngressAnnotations(of: json, settings: .standard).rejectionReason != nil)
-    let own = IngressAnnotations(of: json)
-    #expect(own.rejectionReason == nil && own.unrestrictedWarning != nil)
-  }
+  private let classes: [NginxClassSettings] = [.standard, .init()]
 
   @Test(arguments: [
-    ("whitelist-source-range", ""), ("auth-url", ""), ("auth-type", ""), ("auth-tls-secret", ""),
-    ("limit-rps", ""), ("whitelist-source-ranges", "192.0.2.1"),
-    ("whitelist_source_range", "192.0.2.1"), ("nginx.kubernetes.io/auth-url", "http://a/"),
+    ("allowlist-source-range", ""), ("denylist-source-range", ","), ("whitelist-source-range", " "),
+    ("auth-url", ""), ("auth-type", ""), ("auth-tls-secret", ""), ("limit-rps", ""),
+    ("allow-list-source-range", "192.0.2.1"), ("allow-list-source-range", ""),
+    ("whitelist-source-ranges", "192.0.2.1"), ("whitelist_source_range", "192.0.2.1"),
+    ("ip-allowlist", "192.0.2.1"), ("atuh-url", "http://a/"),
+    ("nginx.kubernetes.io/auth-url", "http://a/"),
   ])
-  func `is reported, but is no difference if ingress-nginx is open`(name: String, value: String) {
-    let (object, view) = (ingress([name: value]), ClusterView())
-    let translation = IngressTranslation(object, settings: .standard, in: view)
-    #expect(translation.rejection == nil)
-    #expect(translation.problems.first?.message.contains(bytes: "unrestricted") == true)
-    #expect(NginxDifferences.warnings(for: object, in: view).last?.contains(bytes: name) == true)
-    #expect(NginxDifferences.clauses(for: object, in: view) == [])
+  func `is refused by every class`(name: String, value: String) {
+    for settings in classes {
+      let translation = IngressTranslation(
+        ingress([name: value]), settings: settings, in: ClusterView())
+      #expect(translation.rejection?.message.contains(bytes: name) == true)
+    }
   }
 
-  @Test func `does not block the Ingress if the other allow list has a value`() {
-    let json = ingress(["allowlist-source-range": "", "whitelist-source-range": "192.0.2.1"]).json
-    #expect(IngressAnnotations(of: json, settings: .standard).rejectionReason == nil)
-  }
-
-  @Test func `is not confused with other annotations`() {
-    let json = ingress(["limit-rate": "5", "limit-rps": "5", "example.com/auth-type": "a"]).json
-    #expect(IngressAnnotations(of: json, settings: .standard).unrestrictedWarning == nil)
+  @Test(arguments: [
+    ["allowlist-source-range": "", "whitelist-source-range": "192.0.2.1"],
+    ["allowlist-source-range": "192.0.2.1", "whitelist-source-range": ""],
+    ["limit-rate": "5", "limit-rps": "5", "example.com/auth-type": "a"],
+    ["limit-rps": "5", "ingress.kubernetes.io/limit-rps": "5"],
+    ["alb.ingress.kubernetes.io/auth-type": "none"],
+  ])
+  func `is not confused with other annotations`(annotations: [String: String]) {
+    for settings in classes {
+      let read = IngressAnnotations(of: ingress(annotations).json, settings: settings)
+      #expect(read.rejectionReason == nil)
+    }
   }
 }

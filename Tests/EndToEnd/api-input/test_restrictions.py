@@ -78,18 +78,17 @@ class Restrictions(Case):
             with self.connection.getresponse() as response:
                 self.assertIn(f"cannot enforce {name}", response.getheader("Warning", ""), response.read())
 
-    def test_an_empty_or_misspelled_restriction_of_an_ingress_gives_a_warning(self):
+    def test_an_empty_or_misspelled_restriction_of_an_ingress_is_not_served(self):
         self.expect(201, "POST", "/apis/networking.k8s.io/v1/ingressclasses", {
             "metadata": {"name": "n", "annotations": {"keelson.dev/defaults": "ingress-nginx"}},
             "spec": {"controller": "keelson.dev/ingress"}})
-        for name, value, warning in (("nginx.ingress.kubernetes.io/allowlist-source-range", "", "is not served"),
-                                     ("nginx.ingress.kubernetes.io/auth-url", "", "unrestricted"),
-                                     ("nginx.kubernetes.io/whitelist-source-range", "192.0.2.0/24", "unrestricted")):
+        for name, value in (("nginx.ingress.kubernetes.io/allowlist-source-range", ""), ("nginx.ingress.kubernetes.io/auth-url", ""),
+                            ("nginx.kubernetes.io/whitelist-source-range", "192.0.2.0/24")):
             self.connection.request("POST", "/apis/networking.k8s.io/v1/namespaces/v/ingresses?dryRun=All", json.dumps({
                 "metadata": {"name": "x", "annotations": {name: value}},
                 "spec": {"ingressClassName": "n", "defaultBackend": {"service": {"name": "s", "port": {"number": 1}}}}}))
             with self.connection.getresponse() as response:
-                self.assertIn(warning, response.getheader("Warning", ""), response.read())
+                self.assertIn(f"is not served: {name}", response.getheader("Warning", ""), response.read())
 
 
 class SavedManifests(Case):

@@ -13,7 +13,7 @@ public struct IngressAnnotations {
   public private(set) var unsupported: [String] = []
   /// The annotations that may restrict access and that Keelson cannot enforce.
   private var unenforced: [String] = []
-  /// The ignored annotations whose keys resemble those of restrictions.
+  /// The unknown annotations whose keys resemble those of restrictions.
   private var misspelled: [String] = []
 
   private static let domains = [
@@ -77,8 +77,10 @@ public struct IngressAnnotations {
     // An Ingress that selects such a class was written for ingress-nginx, which ignores the
     // annotations of other controllers, and those that it does not know.
     let isForNginx = settings.defaults != nil && IngressClasses.className(in: ingress) != nil
-    requiresHTTPS = !isForNginx && annotations?["kubernetes.io/ingress.allow-http"] == "false"
     let hasTLS = ingress["spec"]?["tls"]?[0] != nil
+    requiresHTTPS =
+      hasTLS && nginx.protectsLogins
+      || !isForNginx && annotations?["kubernetes.io/ingress.allow-http"] == "false"
     let disablesModSecurity = isForNginx && nginx.reader["enable-modsecurity"] == "false"
     for annotation in annotations?.object?.members ?? [] where !handled.contains(annotation.name) {
       guard let (domain, name) = annotation.name.lowercased().split(atFirst: "/"),
@@ -124,12 +126,22 @@ public struct IngressAnnotations {
     }
     if !isService {
       let known = handled.union(unenforced)
-      let keys: [String] = (annotations?.object?.members ?? []).map(\.name)
-      misspelled = NginxAnnotations.misspelledRestrictions(
-        among: keys.filter { !known.contains($0) }.sorted())
+      let others = (annotations?.object?.members ?? []).filter { annotation in
+        let value = annotation.value.string?.lowercased() ?? ""
+        return !known.contains(annotation.name) && (value.isEmpty || !Self.isDisabled(value))
+      }
+      misspelled = nginx.misspelledRestrictions(among: others.map(\.name).sorted())
     }
     ignored.sort()
     unsupported.sort()
+  }
+
+  /// Reads an Ingress with the settings of its class. Fails unless Keelson serves that class.
+  public init?(ofServed ingress: JSONObject, in view: ClusterView) {
+    guard let ingressClass = IngressClasses.findClass(for: ingress, in: view),
+      IngressClasses.isKeelsonClass(ingressClass)
+    else { return nil }
+    self.init(of: ingress, settings: NginxClassSettings(of: ingressClass))
   }
 
   private static func isDisabled(_ value: String) -> Bool {
@@ -154,30 +166,25 @@ public struct IngressAnnotations {
 
   public var rejectionReason: String? {
     guard !unenforced.isEmpty else {
-      return nginx.securityErrors.first.map { "\($0); until then, requests fail with status 503" }
+      let error = ineffectiveRestrictionError ?? nginx.securityErrors.first
+      return error.map { "\($0); until then, requests fail with status 503" }
     }
     return "Keelson cannot enforce \(unenforced.sorted().prefix(3).joined(separator: ", ")); "
       + "requests fail with status 503 until you remove the annotations that restrict access "
       + "or use another ingress controller"
   }
 
-  /// The warning for a served Ingress that is less restricted than its annotations suggest.
-  public var unrestrictedWarning: String? {
-    let causes: [String] =
-      nginx.emptyRestrictions.map { "\($0) is empty" }
-      + misspelled.map { "\($0) is not a known annotation" }
-    guard !causes.isEmpty, rejectionReason == nil else { return nil }
-    return "access may be unrestricted, because \(causes.prefix(3).joined(separator: ", and "))"
+  /// The error for an Ingress that would be less restricted than its annotations suggest.
+  public var ineffectiveRestrictionError: String? {
+    nginx.emptyRestrictions.first.map { "\($0) is empty; give it a value, or remove it" }
+      ?? misspelled.first.map { "\($0) is not a known restriction; correct it, or remove it" }
   }
 
   /// The warning for a client that writes an Ingress with an unusable annotation.
   public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
-    guard let ingressClass = IngressClasses.findClass(for: ingress, in: view),
-      IngressClasses.isKeelsonClass(ingressClass)
-    else { return nil }
-    let annotations = Self(of: ingress, settings: NginxClassSettings(of: ingressClass))
+    guard let annotations = Self(ofServed: ingress, in: view) else { return nil }
     return annotations.rejectionReason.map { "this Ingress is not served: \($0)" }
-      ?? annotations.unrestrictedWarning ?? annotations.nginx.corsWarnings.first
+      ?? annotations.nginx.corsWarnings.first
       ?? annotations.nginx.errors.first.map { "\($0); the annotation is ignored" }
   }
 }

@@ -42,8 +42,10 @@ public struct NginxAnnotations {
   var corsDifferences: [String] = []
   /// The errors in security settings. An Ingress that has any is not served.
   private(set) var securityErrors: [String] = []
-  /// The keys of the restrictions that have no effect because they are empty.
+  /// The keys of the restrictions that are empty. An Ingress that has any is not served.
   var emptyRestrictions: [String] = []
+  /// Whether authentication requires HTTPS on hosts with TLS, in a class with Keelson's defaults.
+  private(set) var protectsLogins = false
   var reader: AnnotationReader
   let namespace: String
   /// Whether each request for the Ingress has the exact host of one of its rules, or an alias.
@@ -121,10 +123,13 @@ public struct NginxAnnotations {
     // A browser sends no credentials with a preflight request, so CORS precedes authentication.
     let stages: [[RouteFilter]]
     if policy.nginx == nil {
+      // A client must not send its credentials over HTTP to a host that has TLS.
+      protectsLogins = !access.logins.isEmpty && reader["ssl-redirect"]?.lowercased() != "false"
+      let https: [RouteFilter] =
+        protectsLogins ? [.httpsRedirect(always: false, keepsSlash: true)] : []
       stages = [
-        server, declarations, location.rewrites, access.clients, cors, bodyLimit, limits,
-        access.logins,
-        redirects, root,
+        server, https, declarations, location.rewrites, access.clients, cors, bodyLimit, limits,
+        access.logins, redirects, root,
       ]
     } else {
       // This is the order of nginx's phases: the body's size, all redirects, the access checks.

@@ -295,7 +295,6 @@ struct IngressTranslation {
 
   private mutating func applyAnnotations() {
     record.policy = nginx.policy
-    if let warning = annotations.unrestrictedWarning { addProblem(.ignoredAnnotation, warning) }
     let redirect = ingress.meta.annotations[Self.redirect]
     record.redirectsToHTTPS =
       redirect.map { $0.lowercased() != "false" } ?? annotations.requiresHTTPS

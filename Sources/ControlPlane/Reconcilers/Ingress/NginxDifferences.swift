@@ -50,15 +50,9 @@ enum NginxDifferences {
     return IngressClasses.isKeelsonClass(ingressClass) ? NginxClassSettings(of: ingressClass) : nil
   }
 
-  /// Returns the differences as separate messages, after those about a class that does not exist
-  /// and about restrictions without an effect.
+  /// Returns the differences as separate messages, after one about a class that does not exist.
   static func warnings(for ingress: StoredObject, in view: ClusterView) -> [String] {
-    var warnings = clauses(for: ingress, in: view).map { "unlike in ingress-nginx, \($0)" }
-    if let settings = classSettings(for: ingress, in: view),
-      let warning = IngressAnnotations(of: ingress.json, settings: settings).unrestrictedWarning
-    {
-      warnings.insert(warning, at: 0)
-    }
+    let warnings = clauses(for: ingress, in: view).map { "unlike in ingress-nginx, \($0)" }
     guard let name = IngressClasses.className(in: ingress.json),
       IngressClasses.findClass(for: ingress.json, in: view) == nil
     else { return warnings }

@@ -87,12 +87,28 @@ struct HostSettings: Equatable {
         faults[name, default: []].append(.blocked(host, by: blocker))
       }
     }
+    addTLSHostsWithLogins(of: records)
     addAliases(of: records, faults: &faults)
   }
 
   /// Returns whether a placeholder route has no purpose on its host.
   func omitsPlaceholder(for host: String) -> Bool {
     !nginxHosts.contains(host) || hostsWithDefaultBackend.contains(host)
+  }
+
+  /// With Keelson's own defaults, only an Ingress with authentication has the redirect filter. The
+  /// certificate of its host may come from another Ingress.
+  private mutating func addTLSHostsWithLogins(of records: RankedRecords) {
+    let certified = Set(records.flatMap { $0.value.certificates.flatMap(\.hosts) })
+    for (_, record) in records
+    where record.policy.nginx == nil
+      && record.policy.filters.contains(where: { $0.name == "https_redirect" })
+    {
+      for host in record.ruleHosts where !host.isEmpty {
+        let wildcard = host.split(atFirst: ".").map { "*.\($1)" } ?? host
+        if certified.contains(host) || certified.contains(wildcard) { tlsHosts.insert(host) }
+      }
+    }
   }
 
   private mutating func addAliases(
