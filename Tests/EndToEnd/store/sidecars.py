@@ -259,6 +259,16 @@ class Sidecars(unittest.TestCase):
             finding = f"the sidecar {name} is not responding"
             until(lambda finding=finding: finding in user.keelson("status", check=False).stdout, finding)
 
+    def test_the_state_of_a_scheduler_is_unknown_without_the_store(self):
+        user = self.user
+        user.start("scheduler")
+        until(lambda: user.entries("/election/"), "the scheduler")
+        for name, pid in user.processes().items():
+            if re.fullmatch(r"s\d", name):
+                os.kill(pid, signal.SIGSTOP)
+                self.addCleanup(os.kill, pid, signal.SIGCONT)
+        self.assertRegex(user.keelson("status", check=False).stdout, r"(?m)^scheduler .*unknown")
+
     def test_a_damaged_record_of_the_sidecars_is_reported(self):
         user = self.user
         user.start("agent")

@@ -44,7 +44,8 @@ struct SidecarStatus {
       entries.append((sidecar, process))
     }
     func isHeartbeatOverdue(_ process: ProcessStatus) -> Bool {
-      stored.records != nil && HostHealth.ageInSeconds(of: process) > Self.heartbeatSecondsMax
+      // Without the store, the state is unknown at any age.
+      stored.records == nil || HostHealth.ageInSeconds(of: process) > Self.heartbeatSecondsMax
     }
 
     for role in ClusterComponent.Role.allCases {
