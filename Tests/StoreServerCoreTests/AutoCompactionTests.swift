@@ -52,6 +52,32 @@ private struct CompactionDriver {
 }
 
 @Suite struct `Automatic compaction policies` {
+  @Test(arguments: [0, 500_000, 900_000] as [UInt64], 1...3 as ClosedRange<UInt64>)
+  func `by default, rewrites never fill the quota, and recent history stays`(
+    liveBytes: UInt64, seed: UInt64
+  ) {
+    var (random, quota) = (PRNG(seed: seed), UInt64(1_000_000))
+    var compactor = AutoCompactor(.whenSpaceIsLow, at: CompactionDriver.start)
+    var status = AutoCompactor.Status(revision: 1, compactRevision: 0, mayCompact: true)
+    (status.sizeBytes, status.quotaBytes) = (liveBytes, quota)
+    // The size of each revision after the last compaction.
+    var history: [UInt64] = []
+    let free = quota - liveBytes
+    for step in 0..<5000 {
+      if let revision = compactor.revisionToCompact(at: CompactionDriver.start, status) {
+        history = history.suffix(Int(status.revision - revision))
+        (status.compactRevision, status.sizeBytes) = (revision, history.reduce(liveBytes, +))
+        #expect(status.sizeBytes - liveBytes > free / 10)
+      }
+      // Many small writes alternate with a few large ones.
+      let bytes = 1 + random.next() % (step % 500 < 450 ? 20 : free / 20)
+      history.append(bytes)
+      (status.revision, status.sizeBytes) = (status.revision + 1, status.sizeBytes + bytes)
+      if status.sizeBytes >= quota { Issue.record("the store is full at step \(step)") }
+    }
+    #expect(status.compactRevision > 0)
+  }
+
   @Test func `nothing is compacted if the policy is off`() {
     var driver = CompactionDriver(.off)
     driver.run(until: .seconds(100_000), tick: .seconds(10))

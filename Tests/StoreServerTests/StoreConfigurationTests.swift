@@ -58,10 +58,10 @@ import Testing
     #expect(try Self.configure("--quota-backend-bytes 17").quotaBytes == 17)
   }
 
-  /// From etcd's configuration guide, "auto compaction": it is off by default; a bare number is
-  /// hours in periodic mode and revisions in revision mode; zero is off.
+  /// From etcd's configuration guide, "auto compaction": a bare number is hours in periodic mode
+  /// and revisions in revision mode; zero is off. Only the default differs.
   @Test func `the auto compaction flags are interpreted as in etcd`() throws {
-    #expect(try Self.configure("").autoCompaction == .off)
+    #expect(try Self.configure("").autoCompaction == .whenSpaceIsLow)
     let retentions: [(String, AutoCompactionPolicy)] = [
       ("--auto-compaction-retention 0", .off),
       ("--auto-compaction-retention 0s", .off),

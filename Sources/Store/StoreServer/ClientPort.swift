@@ -170,13 +170,17 @@ final class ClientPort: HTTPServerDelegate {
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     // TLS already prevents DNS rebinding, since the certificate names the host.
-    guard request.peer.isSecure || gateway.allows(authority: request.authority) else {
+    let isForGateway = gateway.isEnabled && GatewayRoute.isGatewayPath(request.target)
+    guard
+      request.peer.isSecure
+        || gateway.allows(authority: request.authority, isForGateway: isForGateway)
+    else {
       return rejectHost(of: request, on: stream)
     }
     let cors = gateway.corsFields(for: request.fields)
     if request.method == Self.options {
       server?.respond(.ok, cors, on: stream)
-    } else if gateway.isEnabled, GatewayRoute.isGatewayPath(request.target) {
+    } else if isForGateway {
       serveGateway(request, cors: cors, on: stream)
     } else {
       serveHTTPEndpoint(request, cors: cors, on: stream)

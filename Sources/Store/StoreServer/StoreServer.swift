@@ -115,6 +115,7 @@ final class StoreServer: PeerTransportDelegate {
     peers.dialAll()
     loop.submitLocally { [host] in host.enqueue(.started) }
     mapCheckpointedSegments()
+    logger.info("using the data directory", ["data-dir": absoluteDataDirectory])
     logger.info(
       "serving",
       [
@@ -331,6 +332,14 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
+  private var absoluteDataDirectory: String {
+    let path = configuration.dataDirectory
+    guard !path.hasPrefix(bytes: "/"), let parent = try? Files.linkTarget("/proc/self/cwd") else {
+      return path
+    }
+    return parent + "/" + path
+  }
+
   private func log(_ stall: StallReason?) {
     let directory = configuration.dataDirectory
     switch stall {
@@ -349,6 +358,10 @@ final class StoreServer: PeerTransportDelegate {
   private func logCompaction(to revision: Int64) {
     switch configuration.autoCompaction {
     case .off: preconditionFailure("unlimited history disables automatic compaction")
+    case .whenSpaceIsLow:
+      logger.info(
+        "starting auto compaction to free space; --auto-compaction-retention=0 keeps all history",
+        ["revision": revision])
     case .periodic(let retention):
       logger.info(
         "starting auto periodic compaction",

@@ -5,6 +5,9 @@ import Base
 public enum AutoCompactionPolicy: Equatable, Sendable {
   /// Keeps all history until a client compacts it.
   case off
+  /// Keeps all history until the store has grown by half of its free space or by 1 GiB, and then
+  /// compacts the older half of that growth. etcd has no such policy.
+  case whenSpaceIsLow
   /// Keeps the history of the last `retention`, which must be positive. Compacts once per retention
   /// period, and at least once an hour.
   case periodic(retention: Duration)
@@ -26,6 +29,10 @@ struct AutoCompactor {
     var compactRevision: Int64
     /// Whether the member is the leader and has no pending compaction proposal.
     var mayCompact: Bool
+    var sizeBytes: UInt64 = 0
+    var quotaBytes = UInt64.max
+    /// Whether the NOSPACE alarm is active.
+    var isFull = false
   }
 
   private static let revisionsPeriod: Duration = .seconds(300)
@@ -34,6 +41,9 @@ struct AutoCompactor {
   private static let samplesPerPeriod = 10
   /// Limits the number of samples if the retention spans many periods.
   private static let samplesMax = 1000
+  private static let growthBytesMax: UInt64 = 1 << 30
+  /// The time between compactions of a full store, in which some roles can still write.
+  private static let fullPeriod: Duration = .seconds(5)
 
   let policy: AutoCompactionPolicy
   /// The samples, oldest first. The first is the newest one older than the retention, if there is
@@ -45,12 +55,17 @@ struct AutoCompactor {
   /// The last proposed compaction, until it is known to be applied.
   private var proposed: (at: Instant, revision: Int64)?
 
+  /// The smallest size since the compaction to `compactRevision`.
+  private var baseline: (bytes: UInt64, compactRevision: Int64) = (.max, 0)
+  /// The last revision at which the store had grown by less than half of what it may.
+  private var halfwayRevision: Int64 = 0
+
   var sampleCount: Int { samples.count }
 
   init(_ policy: AutoCompactionPolicy, at start: Instant) {
     self.policy = policy
     switch policy {
-    case .off: nextAttempt = start
+    case .off, .whenSpaceIsLow: nextAttempt = start
     case .periodic(let retention):
       precondition(retention > .zero, "a retention is above zero")
       let period = min(retention, Self.periodMax)
@@ -67,9 +82,35 @@ struct AutoCompactor {
   mutating func revisionToCompact(at now: Instant, _ status: Status) -> Int64? {
     switch policy {
     case .off: nil
+    case .whenSpaceIsLow: revisionToCompactForSpace(at: now, status)
     case .periodic(let retention): revisionToCompact(at: now, status, retention)
     case .revisions(let retained): revisionToCompact(at: now, status, keeping: retained)
     }
+  }
+
+  // MARK: - Low space
+
+  private mutating func revisionToCompactForSpace(at now: Instant, _ status: Status) -> Int64? {
+    let compacted = max(status.compactRevision, 1)
+    if status.isFull {
+      guard status.mayCompact, now >= nextAttempt, status.revision > compacted else { return nil }
+      nextAttempt = now + Self.fullPeriod
+      return status.revision
+    }
+    if status.compactRevision != baseline.compactRevision || status.sizeBytes < baseline.bytes {
+      baseline = (status.sizeBytes, status.compactRevision)
+    }
+    let freeBytes = status.quotaBytes - min(baseline.bytes, status.quotaBytes)
+    let allowedGrowth = min(freeBytes / 2, Self.growthBytesMax)
+    let growth = status.sizeBytes - baseline.bytes
+    if growth <= allowedGrowth / 2 { halfwayRevision = status.revision }
+    guard growth > allowedGrowth else { return nil }
+    guard halfwayRevision > compacted else {
+      // The growth came at once, so no history precedes it.
+      (baseline.bytes, halfwayRevision) = (status.sizeBytes, status.revision)
+      return nil
+    }
+    return status.mayCompact ? min(halfwayRevision, status.revision) : nil
   }
 
   // MARK: - Periodic mode

@@ -181,11 +181,13 @@ extension StoreMember {
 
   /// Proposes an ordinary Compact, so that all members compact identically. It is harmlessly
   /// rejected if a client has compacted first.
-  private mutating func proposeAutoCompaction() {
+  mutating func proposeAutoCompaction() {
     let status = AutoCompactor.Status(
       revision: keySpace.revision, compactRevision: keySpace.compactRevision,
       mayCompact: clusterClock != nil && !systemProposals.isPending(.compaction, pendingWrites)
-        && !keySpace.hasAlarm(.corrupt))
+        && !keySpace.hasAlarm(.corrupt),
+      sizeBytes: keySpace.sizeBytes, quotaBytes: configuration.limits.quotaBytes,
+      isFull: keySpace.hasAlarm(.nospace))
     guard let revision = autoCompaction.revisionToCompact(at: now.instant, status) else { return }
     output.report(.autoCompactionStarted(revision: revision))
     proposeSystemWrite(

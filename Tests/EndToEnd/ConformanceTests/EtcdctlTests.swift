@@ -102,7 +102,7 @@ extension Conformance {
     @Test func `a full quota rejects puts until compaction and clearing the alarm`()
       async throws
     {
-      let flags = ["--quota-backend-bytes", "\(4 << 20)"]
+      let flags = ["--quota-backend-bytes", "\(4 << 20)", "--auto-compaction-retention", "0"]
       try await StoreCluster.serving(3, flags: flags) { cluster in
         let etcdctl = try cluster.etcdctl()
         let value = String(repeating: "x", count: 500_000)

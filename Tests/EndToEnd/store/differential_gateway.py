@@ -52,7 +52,6 @@ def raw_response(side, method, path, body):
         lines = response.read().splitlines()
     result = {"status": response.status}
     if response.status == 200 or b"etcdserver: " in lines[0]:
-        result["origin"] = response.getheader("Access-Control-Allow-Origin")
         result["type"] = lines and response.getheader("Content-Type")
         result["messages"] = [normalized(json.loads(line), UNCOMPARED | {"error"}) for line in lines]
     elif response.status in (400, 500):

@@ -54,7 +54,7 @@ class Parity(Case):
         self.assertIn("cannot serve both http and https", done.stderr)
 
     def test_the_quota_counts_the_size_of_a_request(self):
-        member = self.single("--quota-backend-bytes=65536")
+        member = self.single("--quota-backend-bytes=65536", "--auto-compaction-retention=0")
         etcdctl([member], "put", "a", "x" * 512)
         self.assertIn("space exceeded", etcdctl([member], "put", "a", "x" * 65536, check=False).stderr)
         etcdctl([member], "put", "a", "x" * 40000)

@@ -231,17 +231,38 @@ class Access(GatewayCase):
                        "-w", " %{http_version} %{http_code}", member.client + "/v3/kv/put", "-d", '{"key":"YQ=="}')
             self.assertEqual(done.stdout.split()[-2:], ["2", status])
 
-    def test_cors_allows_every_origin_by_default(self):
+    def test_web_pages_cannot_write_by_default(self):
         member = self.single()
+        own = member.client.removeprefix("http://")
+        for headers, status in [({"Origin": "https://other.test"}, 403), ({"Origin": "null"}, 403),
+                                ({"Host": "other.test", "Origin": "http://other.test"}, 421), ({"Host": "other.test"}, 421),
+                                ({"Origin": f"http://{own}"}, 200), ({"Host": "localhost:1"}, 200), ({"Host": "[::1]:1"}, 200)]:
+            response = self.request(member.client, "/v3/kv/put", {"key": b64(str(headers))}, headers=headers)
+            self.assertEqual((response.status, response.getheader("Access-Control-Allow-Origin")), (status, None), headers)
+            self.assertEqual("kvs" in ask([member], "get", str(headers)), status == 200)
+        self.assertEqual(self.request(member.client, "/health", method="GET", headers={"Host": "other.test"}).status, 200)
+        self.assertRegex(member.log(), r'using the data directory.*data-dir\W+/')
+
+    def test_a_star_allows_every_origin_and_host(self):
+        member = self.single("--cors=*", "--host-whitelist=*")
         for method, path in [("OPTIONS", "/v3/kv/put"), ("POST", "/v3/maintenance/status"), ("GET", "/health")]:
-            response = self.request(member.client, path, method=method)
+            response = self.request(member.client, path, method=method, headers={"Origin": "https://a.test", "Host": "b.test"})
             self.assertEqual((response.status, response.getheader("Access-Control-Allow-Origin")), (200, "*"))
+
+    def test_rewriting_a_key_does_not_fill_the_store(self):
+        member = self.single(f"--quota-backend-bytes={4 << 20}")
+        for _ in range(100):
+            self.call(member, "kv/put", {"key": b64("a"), "value": b64("x" * 100_000)})
+        self.call(member, "kv/range", {"key": b64("a"), "revision": 98})
+        self.assertIn("compacted", self.call(member, "kv/range", {"key": b64("a"), "revision": 2}, 400)["message"])
 
     def test_cors_and_the_host_whitelist_restrict_requests(self):
         member = self.single("--cors=http://a.test:8080,https://b.test", "--host-whitelist=127.0.0.1,store.test,::1")
         for origin, allowed in [("https://b.test", "https://b.test"), ("http://a.test", None)]:
             response = self.request(member.client, "/v3/kv/put", method="OPTIONS", headers={"Origin": origin})
             self.assertEqual(response.getheader("Access-Control-Allow-Origin"), allowed)
+            response = self.request(member.client, "/v3/kv/put", {"key": "YQ=="}, headers={"Origin": origin})
+            self.assertEqual(response.status, 200 if allowed else 403)
         for host, status in [("store.test:1", 200), ("[::1]:1", 200), ("other.test", 421), ("store.test.a", 421)]:
             response = self.request(member.client, "/v3/kv/put", {"key": b64(host)}, headers={"Host": host})
             self.assertEqual(response.status, status)

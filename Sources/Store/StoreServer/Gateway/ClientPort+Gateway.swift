@@ -29,6 +29,10 @@ extension ClientPort {
   func serveGateway(_ request: HTTPRequest, cors: HeaderFields, on stream: HTTPStreamID) {
     var fields = cors
     fields.append(FieldName.contentType, Self.json)
+    guard gateway.allowsOrigin(of: request.fields, authority: request.authority) else {
+      let status = EtcdStatus(code: 7, text: "the origin of this page is not listed in --cors")
+      return respondWithError(status, fields, on: stream)
+    }
     guard let route = GatewayRoute(path: request.path) else {
       return respondWithError(EtcdStatus(code: 5, text: "Not Found"), fields, on: stream)
     }
@@ -74,9 +78,6 @@ extension ClientPort {
     let hasToken = handshake.subprotocols.count == 2 && handshake.subprotocols[0] == "Bearer"
     if hasToken { metadata.append("token", Bytes(handshake.subprotocols[1])) }
     do throws(EtcdStatus) {
-      guard gateway.allowsWebSocket(request.fields) else {
-        throw EtcdStatus(code: 7, text: "the origin of this page is not listed in --cors")
-      }
       try openCall(try method(of: route), on: origin, from: request.peer, metadata: metadata)
     } catch {
       return respondWithError(error, fields, on: stream)

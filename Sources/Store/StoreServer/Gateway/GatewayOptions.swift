@@ -1,35 +1,40 @@
 import Base
 import HTTP
+import StoreServerCore
 
 /// The flags for HTTP requests on the client port: the JSON gateway, CORS and allowed hosts.
 struct GatewayOptions: Equatable, Sendable {
   let isEnabled: Bool
   /// `--cors`; nil allows every origin.
   private let origins: [Bytes]?
-  /// `--host-whitelist`; nil allows every host.
+  /// `--host-whitelist`, which is empty by default; nil allows every host.
   private let hosts: [Bytes]?
+  /// The host names of the member's client URLs.
+  private let ownHosts: [Bytes]
 
   static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "enable-grpc-gateway", .boolean, default: "true",
       help: "serve the etcd API as JSON over HTTP, under the path /v3/")
     flags.declare(
-      "cors", .text, help: "comma-separated origins allowed for CORS requests (default: any origin)"
+      "cors", .text,
+      help: "comma-separated origins whose web pages may send requests, or * (default: none)"
     )
     flags.declare(
       "host-whitelist", .text,
-      help: "comma-separated host names allowed in the Host header of non-TLS requests "
-        + "(default: any host name)")
+      help: "comma-separated host names allowed in the Host header of non-TLS requests, or * "
+        + "(default for /v3/: IP addresses, localhost and the hosts of the client URLs)")
   }
 
-  init(_ values: FlagValues) throws(ConfigurationError) {
+  init(_ values: FlagValues, urls: [MemberURL]) throws(ConfigurationError) {
     isEnabled = values.boolean("enable-grpc-gateway")
+    ownHosts = ["localhost"] + urls.map { Bytes($0.host.lowercased()) }
     let access = AccessOptions(values: values)
     func listFlagValue(_ flag: String) throws(ConfigurationError) -> [String]? {
       let items = try access.listFlagValue(flag).map {
         $0.replacing(bytes: " ", with: "").lowercased()
       }
-      return items.isEmpty || items.contains("*") ? nil : items
+      return items.contains("*") ? nil : items
     }
     let origins = try listFlagValue("cors")
     for origin in origins ?? [] {
@@ -48,9 +53,13 @@ struct GatewayOptions: Equatable, Sendable {
 
   // MARK: - Hosts
 
-  func allows(authority: Bytes) -> Bool {
+  /// Whether a request without TLS may have this `Host` header. DNS rebinding needs a name that the
+  /// attacker controls. By default, probes and scrapers may use any name, because they get no keys.
+  func allows(authority: Bytes, isForGateway: Bool) -> Bool {
     guard let hosts else { return true }
-    return hosts.contains(Self.host(in: authority))
+    let host = Self.host(in: authority)
+    guard hosts.isEmpty else { return hosts.contains(host) }
+    return !isForGateway || host.isEmpty || ownHosts.contains(host) || IPAddress(host.text) != nil
   }
 
   /// Returns the host of a `Host` header in lower case, without port and IPv6 brackets.
@@ -74,10 +83,13 @@ struct GatewayOptions: Equatable, Sendable {
     return fields
   }
 
-  /// Whether a request may open a WebSocket. Browsers do not apply CORS to those themselves.
-  func allowsWebSocket(_ request: HeaderFields) -> Bool {
+  /// Whether a request's `Origin` may use the gateway. CORS headers are not enough, because
+  /// browsers send simple POST requests and open WebSockets without them.
+  func allowsOrigin(of request: HeaderFields, authority: Bytes) -> Bool {
     guard let origins, let origin = request["origin"] else { return true }
-    return origins.contains(origin)
+    // WebSocket libraries send the server's own URL, at which the store serves no page.
+    let isOwn = ["http://", "https://"].contains { Bytes(joining: [$0, authority]) == origin }
+    return isOwn || origins.contains(origin)
   }
 
   private static let anyOrigin = corsFields(origin: "*")

@@ -5,14 +5,15 @@ import StoreServerCore
 ///
 /// As in etcd, a bare number means hours or revisions, depending on the mode. Any other value is a
 /// Go duration, and zero disables compaction. Unlike etcd, which would read `5m` as 300,000,000,000
-/// revisions, this rejects a duration in mode `revision`, and negative values.
+/// revisions, this rejects a duration in mode `revision`, and negative values. Without a value,
+/// etcd never compacts, and this compacts when space is low.
 enum CompactionRetentionParser {
   static func parsePolicy(
     mode: String, retention text: String
   ) throws(ConfigurationError) -> AutoCompactionPolicy {
     switch mode {
-    case "periodic": text.isEmpty ? .off : try parsePeriodicPolicy(text)
-    case "revision": text.isEmpty ? .off : try parseRevisionPolicy(text)
+    case "periodic": text.isEmpty ? .whenSpaceIsLow : try parsePeriodicPolicy(text)
+    case "revision": text.isEmpty ? .whenSpaceIsLow : try parseRevisionPolicy(text)
     case "": throw .compactionModeUndefined
     default: throw .unknownCompactionMode(mode)
     }

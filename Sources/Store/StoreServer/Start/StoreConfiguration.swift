@@ -130,9 +130,10 @@ extension StoreConfiguration {
       help: "how to interpret --auto-compaction-retention: \"periodic\" (as a duration) or "
         + "\"revision\" (as a number of revisions)")
     flags.declare(
-      "auto-compaction-retention", .text, default: "0",
+      "auto-compaction-retention", .text,
       help: "key history that automatic compaction keeps: a duration (a plain number means "
-        + "hours) or a number of revisions; 0 disables automatic compaction")
+        + "hours) or a number of revisions; 0 keeps all history (default: compact only when "
+        + "space is low)")
     flags.declare(
       "max-txn-ops", .integer, default: "128", help: "maximum number of operations in a transaction"
     )
@@ -286,7 +287,7 @@ extension StoreConfiguration {
       dataDirectory: dataDirectory, path: values.text("wal-dir"),
       isFromEnvironment: access.flagNameAsGiven("wal-dir") != "--wal-dir",
       acceptsLoss: integrity.discardedLogPosition == "wal")
-    gateway = try GatewayOptions(values)
+    gateway = try GatewayOptions(values, urls: listenClientURLs + advertiseClientURLs)
     auth = try AuthOptions(values)
     transactionOperationsMax = try Self.positiveFlagValue("max-txn-ops", values)
     warnings += auth.warnings

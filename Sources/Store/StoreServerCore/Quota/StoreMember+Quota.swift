@@ -34,6 +34,12 @@ extension StoreMember {
     for client: PendingWrites.Requester, transaction: TxnRequest? = nil
   ) throws(KVError) {
     try rejectControllerWriteToNodeKey(identity, kind, body, transaction: transaction)
+    // Large writes can fill a small quota between two ticks.
+    if body.count >= configuration.limits.quotaBytes / 1024,
+      configuration.limits.autoCompaction == .whenSpaceIsLow
+    {
+      proposeAutoCompaction()
+    }
     let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes
     guard fits || mayUseReservedSpace(identity) else {
       guard isNearQuota, !keySpace.hasAlarm(.nospace), let leader = raft.leader else {
