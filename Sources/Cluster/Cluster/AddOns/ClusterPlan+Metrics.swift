@@ -14,11 +14,10 @@ extension ClusterPlan {
     monitored.targets += apiEndpoints(from: hostAddress).map { "apiserver=https://\($0)" }
     if membership == nil {
       monitored.hostMetricsNode = nodes.first
-      for site in activeNetwork(in: directory)?.networkNamespaces ?? [] {
-        monitored.targets += [
-          "kube-proxy=\(site.proxy.health)", "coredns=\(site.nameServer.health)",
-        ]
-      }
+      let sites = activeNetwork(in: directory)?.networkNamespaces ?? []
+      monitored.targets += sites.map { "coredns=\($0.nameServer.health)" }
+      // The proxy's own port omits the Ingress metrics.
+      if !sites.isEmpty { monitored.nodeTargets = ["kube-proxy=/metrics/proxy"] }
     } else {
       monitored.nodeTargets = relayedMetricsTargets
     }

@@ -2,6 +2,7 @@ import Base
 public import CommandKit
 import EventLoop
 import Linux
+import NodeAgent
 import NodeNetwork
 import NodeNetworkCore
 import Transport
@@ -42,12 +43,18 @@ private func runProxy(_ values: FlagValues) throws {
   let port = try HealthServer.startListening(
     on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
     metrics: { proxy.metricsPage }, notReadyReasons: { proxy.notReadyReasons })
+  let socket = values.nonEmptyText("agent-dir").map {
+    ProxyMetricsSocket(at: NodeDirectory($0).proxyMetricsSocket, loop: loop, logger: logger) {
+      proxy.metricsPage + proxy.ingressMetricsPage
+    }
+  }
   let health = healthAddress.map { ProxyHealthPort(on: $0, for: proxy, loop: loop, logger: logger) }
   logger.info(
     "proxy started", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])
   shutdown.stop = proxy.stop
   loop.run()
   health?.close()
+  socket?.close()
   port.close()
   signals.close()
 }

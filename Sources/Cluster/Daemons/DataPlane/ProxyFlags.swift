@@ -76,7 +76,8 @@ public struct ProxyFlags {
     flags.declare(
       "agent-dir", .text,
       help: "data directory of the node agent ('keelson agent --dir'); if set, cached endpoints "
-        + "follow this node's pods to their new IP addresses after a reboot")
+        + "follow this node's pods to their new IP addresses after a reboot, and the agent serves "
+        + "the Ingress metrics")
   }
 
   func settings() throws(InvalidFlagError) -> ProxySettings {

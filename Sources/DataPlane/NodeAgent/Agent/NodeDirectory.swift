@@ -26,6 +26,8 @@ public struct NodeDirectory: Sendable {
     }
   }
 
+  /// The socket on which the node's proxy serves its metrics to the agent.
+  public var proxyMetricsSocket: String { path + "/proxy-metrics.sock" }
   var podsPath: String { path + "/pods" }
   var volumesPath: String { path + "/volumes" }
   /// The node's own kubelet directory, which exists only if it does not use `/var/lib/kubelet`.

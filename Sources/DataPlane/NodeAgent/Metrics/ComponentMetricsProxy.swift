@@ -11,6 +11,7 @@ struct ComponentMetricsProxy {
   private let client: HTTPClient
   /// In a single-host cluster, the proxy and the DNS server listen on the node's address.
   private let nodeAddress: String
+  private let proxySocket: String
 
   /// A component whose metrics can be fetched. The raw value is the name of its subcommand.
   enum Component: String {
@@ -28,13 +29,19 @@ struct ComponentMetricsProxy {
     }
   }
 
-  init(nodeAddress: String, loop: EventLoop) {
-    self.nodeAddress = nodeAddress
+  init(of node: NodeDirectory, address: String, loop: EventLoop) {
+    (nodeAddress, proxySocket) = (address, node.proxyMetricsSocket)
     client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
   func relayMetrics(_ component: Component, to stream: HTTPStreamID, of server: HTTPServer) {
-    fetchMetrics(component, from: ["127.0.0.1", nodeAddress]) { outcome in
+    var endpoints = ["127.0.0.1", nodeAddress].map { Endpoint(host: $0, port: component.port) }
+    if component == .proxy {
+      // Only the socket has the Ingress metrics.
+      endpoints.insert(Endpoint(host: "localhost", port: 80), at: 0)
+      endpoints[0].socketPath = proxySocket
+    }
+    fetchMetrics(from: endpoints[...]) { outcome in
       switch outcome {
       case .success(let response):
         server.respond(response.status, text: response.body.text, on: stream)
@@ -43,18 +50,16 @@ struct ComponentMetricsProxy {
     }
   }
 
-  /// Tries the addresses in order until one accepts the connection.
+  /// Tries the endpoints in order until one accepts the connection.
   private func fetchMetrics(
-    _ component: Component, from addresses: ArraySlice<String>,
-    completion: @escaping (HTTPClient.Outcome) -> Void
+    from endpoints: ArraySlice<Endpoint>, completion: @escaping (HTTPClient.Outcome) -> Void
   ) {
-    let server = HTTPClient.Server(
-      Endpoint(host: addresses[addresses.startIndex], port: component.port))
+    let server = HTTPClient.Server(endpoints[endpoints.startIndex])
     client.send(.init("GET", "/metrics"), to: server, timeout: .seconds(5)) { outcome in
-      guard case .failure(.unreachable) = outcome, addresses.count > 1 else {
+      guard case .failure(.unreachable) = outcome, endpoints.count > 1 else {
         return completion(outcome)
       }
-      fetchMetrics(component, from: addresses.dropFirst(), completion: completion)
+      fetchMetrics(from: endpoints.dropFirst(), completion: completion)
     }
   }
 }

@@ -61,8 +61,8 @@ final class KubeletAPIServer {
     address = configuration.address
     authorizer = AgentPortAuthorizer(
       configuration, node: agent.node, apiServer: apiServer, logger: logger)
-    componentMetrics = ComponentMetricsProxy(nodeAddress: agent.address, loop: loop)
     let node = NodeDirectory(Files.directory(of: agent.podsDirectory))
+    componentMetrics = ComponentMetricsProxy(of: node, address: agent.address, loop: loop)
     nodeExporter = NodeExporterProcess(directory: node, loop: loop, logger: logger)
     logs = try LogRequestHandler(
       server: server, podsDirectory: podsDirectory, locator: logLocator, loop: loop, logger: logger)

@@ -244,9 +244,10 @@ class NginxFeatures(AnnotationCase):
         self.assertEqual([self.ask("shop.test"), self.ask("shop.test"), self.ask("api.test", "/v1/a")], ["a", "a", 503])
 
         def counts():
-            page = self.ask("proxy", "/metrics", port=10249)
+            page = self.kubectl("get", "--raw", "/api/v1/nodes/n2/proxy/metrics/proxy").stdout
             return re.findall(r'^nginx_ingress_controller_(requests|request_duration_seconds_count){.*ingress="shop",.*'
                               r'path="(.*)",service=".*",status="(\d+)"} (\d+)$', page, re.MULTILINE)
         expected = [(name, *rest) for name in ("requests", "request_duration_seconds_count")
                     for rest in (("/v1", "503", "1"), ("/", "200", "2"))]
         lab.until(lambda: counts() == expected, counts)
+        self.assertNotIn("shop", self.ask("proxy", "/metrics", port=10249))

@@ -100,8 +100,11 @@ public final class ProxyProcess {
   public var metricsPage: String {
     metrics.frontends.set(host.core.frontendCount)
     metrics.repairs.increment(by: UInt64(host.core.report.repairs) - metrics.repairs.value)
-    return metrics.registry.render() + (ingress?.metricsPage ?? "")
+    return metrics.registry.render()
   }
+
+  /// The request metrics, which name the hosts, paths and Services of all namespaces.
+  public var ingressMetricsPage: String { ingress?.metricsPage ?? "" }
 
   /// Deletes the status report, then runs `body`. The rules stay, so traffic is not interrupted.
   public func stop(then body: @escaping () -> Void) {
