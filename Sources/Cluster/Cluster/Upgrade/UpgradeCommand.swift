@@ -27,7 +27,9 @@ extension Command {
     if !rows.isEmpty {
       printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
     }
+    if !rows.isEmpty { await upgrade.printOpenMonitor() }
     try await upgrade.requireUpgradable(changes)
+    try await upgrade.requireEffectiveIngressRestrictions()
     printOutput(
       rows.isEmpty
         ? upToDate
@@ -50,6 +52,7 @@ extension Command {
     let upgrade = HostUpgrade(
       plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
       skipsBackup: values.boolean("skip-backup"))
+    try await upgrade.requireEffectiveIngressRestrictions()
     let count = try await upgrade.apply()
     printOutput(
       count == 0
