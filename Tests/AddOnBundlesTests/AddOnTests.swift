@@ -1,3 +1,4 @@
+import Base
 import JSON
 import KubeClientCore
 import Testing
@@ -64,6 +65,28 @@ import Testing
   func `the error for a built-in feature suggests its command`(name: String, command: String) {
     let error = #expect(throws: AddOnError.self) { try AddOn.named(name) }
     #expect(error?.description.contains(command) == true)
+  }
+
+  @Test func `only a monitor that was enabled without authentication stays open`() throws {
+    let monitoring = AddOn.monitoring
+    func authentication(_ choices: [String: String]) -> String? {
+      monitoring.effectiveSettings(with: choices)["authentication"]
+    }
+    for (version, state, expected): (Int, AddOnRecord.State, String) in [
+      (7, .enabled, "none"), (7, .disabled, "token"), (monitoring.version, .enabled, "token"),
+    ] {
+      var record = AddOnRecord(monitoring, host: "")
+      (record.version, record.state) = (version, state)
+      let stored = try AddOnRecord(monitoring.name, configMap: record.configMap)
+      #expect(authentication(stored.choices) == expected)
+    }
+    let old = Bytes(#"{"format": "keelson.addon-host/1", "port": 1, "password": ""}"#)
+    let upgraded = try AddOnInstallation(of: monitoring, decoding: old, file: "").encoded
+    let new = AddOnInstallation(of: monitoring, port: 1, password: "").encoded
+    for (text, expected) in [(old, "none"), (upgraded, "none"), (new, "token")] {
+      let stored = try AddOnInstallation(of: monitoring, decoding: text, file: "")
+      #expect(authentication(stored.choices) == expected)
+    }
   }
 
   @Test func `every add-on works with its default settings`() {

@@ -44,6 +44,9 @@ public struct AddOnRecord: Hashable, Sendable {
     self.state = state
     self.host = host
     choices = fields["choices"]?.object?.strings ?? [:]
+    if state == .enabled || state == .enabling, let addOn = try? AddOn.named(name) {
+      choices = addOn.choices(choices, ofVersion: self.version)
+    }
     objects = listed.compactMap(APIObjectReference.init(of:))
     healthPath = fields["healthPath"]?.string
   }

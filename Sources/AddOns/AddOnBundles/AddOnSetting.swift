@@ -8,6 +8,9 @@ public struct AddOnSetting: Sendable {
   let format: ValueFormat
   /// Whether a value other than the default is the path of a file on the add-on's host.
   public var isHostFile = false
+  /// The default before a version of the add-on. An add-on that was enabled with it keeps it as an
+  /// explicit setting, because its clients depend on it.
+  var earlierDefault: (value: String, beforeVersion: Int)?
 
   struct ValueFormat: Sendable {
     /// A description of the valid values, which completes the sentence "The value must be ...".
@@ -48,6 +51,17 @@ extension AddOn {
         throw .invalidSetting(assignment, expected: format.description)
       }
       choices[key] = value.isEmpty ? nil : value
+    }
+    return choices
+  }
+
+  /// Returns the settings that a version of the add-on has stored, with that version's defaults
+  /// where they differ from today's.
+  func choices(_ stored: [String: String], ofVersion version: Int) -> [String: String] {
+    var choices = stored
+    for setting in settings {
+      guard let earlier = setting.earlierDefault, version < earlier.beforeVersion else { continue }
+      choices[setting.name] = stored[setting.name] ?? earlier.value
     }
     return choices
   }

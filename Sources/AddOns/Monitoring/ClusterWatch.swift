@@ -48,8 +48,25 @@ final class ClusterWatch {
     setWatchedPaths([])
   }
 
-  /// Renders the kube-state-metrics series of the cluster's objects on a worker thread.
+  /// Renders the kube-state-metrics series of the cluster's objects on a worker thread. Fails if
+  /// the API server does not respond, because the watches would then silently have old objects.
   func renderStateMetrics(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
+    let resume = LoopBound(
+      { [self] (failure: APIFailure?) in
+        guard let failure else { return renderCachedObjects(completion: completion) }
+        completion(.failure(.requestFailed(reason: "the cluster's state is unknown: \(failure)")))
+      }, on: loop)
+    let probe = APIQuery(key: "", path: "/livez")
+    // The task is never cancelled, because the request's timeout limits its duration.
+    Task(executorPreference: loop) { [client, loop] in
+      let result = await client.fetch(probe)
+      loop.submit {
+        if case .failure(let failure) = result { resume.value(failure) } else { resume.value(nil) }
+      }
+    }
+  }
+
+  private func renderCachedObjects(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
     // Without authentication, every pod can read all series.
     computeOnWorker { [showsNames = settings.requiresToken] in
       StateMetrics.renderMetrics(of: $0, showsNames: showsNames)

@@ -59,7 +59,7 @@ class Alerts(lab.Case):
         cls.create(lab.pod("shop", SHOP, metadata=metadata),
                    {"kind": "Service", "metadata": {"name": "shop"}, "spec": service})
         cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
-        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=1s")
+        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=1s", "--set=authentication=none")
 
     def until(self, holds):
         return lab.until(holds, lambda: "alerts:\n" + self.cluster.log("addon-monitoring"))
@@ -137,6 +137,15 @@ class Alerts(lab.Case):
         self.assertEqual(self.heard_by_shop(), paged)
         self.assertEqual(paged[0]["commonAnnotations"], {"summary": "1.5k orders wait"})
         self.assertEqual(query(SERVER, 'ALERTS{alertname="LongQueue"}'), [])
+
+    def test_the_state_of_objects_is_unknown_while_the_api_server_hangs(self):
+        self.until(lambda: query(SERVER, "kube_node_info"))
+        os.kill(server := self.cluster.pid("apiserver-1"), signal.SIGSTOP)
+        try:
+            self.until(lambda: query(SERVER, 'up{job="kube-state-metrics"} == 0 unless on () kube_node_info'))
+        finally:
+            os.kill(server, signal.SIGCONT)
+        self.until(lambda: query(SERVER, "kube_node_info"))
 
     def test_a_monitor_that_cannot_read_its_rules_is_not_ready_and_lists_no_alerts(self):
         def statuses():

@@ -25,7 +25,7 @@ class HostMetrics(lab.Case):
         os.chmod(cls.programs, 0o755)
         with mock.patch.dict(os.environ, PATH=f"{cls.programs}:{os.environ['PATH']}"):
             super().setUpClass()
-        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=2s")
+        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=2s", "--set=authentication=none")
 
     def await_series(self, expression):
         found = lab.until(lambda: query(SERVER, expression), lambda: f"{expression}\n{self.cluster.log('n1')}")

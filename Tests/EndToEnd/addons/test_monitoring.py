@@ -50,6 +50,7 @@ class Monitoring(lab.Case):
         cls.create(*claim_with_pod())
         cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
         cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=2s")
+        cls.token = cls.kubectl("-nkeelson-monitoring", "create", "token", "metrics-reader").stdout.strip()
 
     def targets(self):
         return self.cluster.call("GET", f"{PROXY}/api/v1/targets")["data"]["activeTargets"]
@@ -58,7 +59,7 @@ class Monitoring(lab.Case):
         return "metrics:\n" + self.cluster.log("addon-monitoring")
 
     def await_labels(self, expression):
-        (series,) = lab.until(lambda: query(SERVER, expression), self.troubles)
+        (series,) = lab.until(lambda: query(SERVER.replace("//", f"//grafana:{self.token}@"), expression), self.troubles)
         return series["metric"]
 
     def apply_monitor(self, kind, **spec):
@@ -95,10 +96,9 @@ class Monitoring(lab.Case):
         for expression in (
                 f'kube_pod_status_qos_class{{{own},pod="counted",qos_class="Guaranteed"}} == 1',
                 f"kube_namespace_labels{{{own}}}",
-                # Without authentication, every pod can read the series, so they have no names or addresses.
-                f'kube_service_info{{{own},uid="{service["metadata"]["uid"]}",service="",cluster_ip=""}}',
-                f'kube_ingress_info{{{own},ingress=""}}',
-                f'count(kube_configmap_info{{{own},configmap=""}}) >= 2',
+                f'kube_service_info{{{own},uid="{service["metadata"]["uid"]}",service!="",cluster_ip!=""}}',
+                f'kube_ingress_info{{{own},ingress="counted"}}',
+                f'count(kube_configmap_info{{{own},configmap!=""}}) >= 2',
                 f'kube_secret_info{{{own},uid="{secret["metadata"]["uid"]}",secret=""}}',
                 f'container_cpu_cfs_throttled_seconds_total{{{own},pod="counted",image!=""}} > 0',
                 "prometheus_tsdb_head_series_created_total - prometheus_tsdb_head_series_removed_total"
@@ -210,8 +210,8 @@ class Monitoring(lab.Case):
         self.assertEqual(labels["persistentvolumeclaim"], "data")
 
     def test_pods_ask_by_the_name_of_the_service(self):
-        script = ("until wget -qO- --post-data 'query=6*7' "
-                  "http://prometheus.keelson-monitoring:9090/api/v1/query; do sleep 0.2; done")
+        ask = "wget -qO- --post-data 'query=6*7' http://prometheus.keelson-monitoring:9090/api/v1/query"
+        script = f"until {ask} 2>&1 | grep 401; do sleep 0.2; done; {ask} --header 'Authorization: Bearer {self.token}'"
         for node in "n1", "n2":
             self.create(lab.pod(f"asker-{node}", script, nodeName=node, restartPolicy="Never"))
         for node in "n1", "n2":
@@ -246,7 +246,7 @@ class WithoutRoot(unittest.TestCase):
 
         self.addCleanup(keelson, "down", "--purge")
         keelson("up", "--members=1")
-        keelson("addon", "enable", "monitoring")
+        keelson("addon", "enable", "monitoring", "--set=authentication=none")
         targets = {"apiserver": 1, "keelson-status": 1, "kube-controller-manager": 2, "kube-etcd": 1, "kube-scheduler": 2,
                    "kube-state-metrics": 1, "kubelet": 3, "node-exporter": 1, "prometheus": 1}
         lab.until(lambda: {each["metric"]["job"]: int(each["value"][1]) for each in query(SERVER, "sum by (job) (up)")} == targets,

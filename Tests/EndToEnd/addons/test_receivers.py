@@ -38,7 +38,7 @@ class Receivers(lab.Case):
     def setUpClass(cls):
         super().setUpClass()
         cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
-        cls.cluster.keelson("addon", "enable", "monitoring", "--set=authentication=token")
+        cls.cluster.keelson("addon", "enable", "monitoring")
         cls.apply("v1", "PrometheusRule", groups=[{"name": "a", "interval": "1s", "rules": [
             {"alert": "Full", "expr": "vector(1)", "annotations": {"summary": SUMMARY}}]}])
         certificate, key = f"{lab.SCRATCH}/mail.crt", f"{lab.SCRATCH}/mail.key"

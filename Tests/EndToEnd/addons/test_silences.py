@@ -27,7 +27,7 @@ class Teams(lab.Case):
         cls.kubectl("create", "rolebinding", "ada", "--clusterrole=edit", f"--serviceaccount={cls.namespace}:ada")
         cls.token = cls.kubectl("create", "token", "ada").stdout.strip()
         cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
-        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=1s", "--set=authentication=token")
+        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=1s")
 
     def setUp(self):
         self.pager = self.enterContext(http.server.HTTPServer((HOST, 0), Pager))
@@ -76,6 +76,13 @@ class Teams(lab.Case):
             self.assertRegex(errors("One", duration=duration), "such as 1h30m$")
         self.assertIn("delete the Silence first", errors("One", duration="1h", endsAt="2030-01-01T00:00:00Z"))
         self.assertIn("must not be before", errors("One", startsAt="2030-01-02T00:00:00Z", endsAt="2030-01-01T00:00:00Z"))
+        for times in {"endsAt": "2020-01-01T00:00:00Z"}, {"startsAt": "2020-01-01T00:00:00Z", "duration": "1w2d3h"}:
+            self.assertIn("must be in the future", errors("One", **times))
+        for times in {"endsAt": "2999-01-01T00:00:00+02:00"}, {"startsAt": "2020-01-01T00:00:00Z", "duration": "99999w1s"}:
+            self.assertEqual(errors("One", **times), "")
+        token = self.kubectl("-nkeelson-monitoring", "create", "token", "silence-editor").stdout.strip()
+        past = ("--start=2020-01-01T00:00:00Z", "--end=2020-01-02T00:00:00Z", "--author=a", "--comment=a")
+        self.assertIn("must be in the future", self.amtool("silence", "add", "One", *past, prefix="", token=token, check=False).stderr)
         self.assertEqual([errors(".+", "=~"), errors("*One"), errors("", "!=")], [""] * 3)
 
     def test_a_silence_stops_only_the_alerts_of_its_team_until_it_is_expired(self):

@@ -76,7 +76,7 @@ class Checklist(s3_backups.Case):
         c1.run(f"keelson init --api-address {API_ADDRESS} {AUDIT} --agent-flag system-reserved=memory=128Mi")
         for host, roles in (c2, "all"), (c3, "all"), (n1, "node"), (n2, "node"):
             host.join(c1, roles)
-        c1.run("keelson settings set --agent-flag host-processes=off; keelson addon enable monitoring --set authentication=token")
+        c1.run("keelson settings set --agent-flag host-processes=off; keelson addon enable monitoring")
         c1.run("keelson token list | sed 1d | while read id rest; do keelson token delete $id; done")
         c2.run(f"{UPGRADE}; keelson upgrade apply; keelson upgrade rollback; keelson upgrade apply")
         c3.power_off()

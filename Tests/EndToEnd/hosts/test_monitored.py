@@ -16,7 +16,8 @@ class Monitored(machines.Case):
         first, second = [self.enterContext(Machine(name, number)) for number, name in enumerate(["c1", "s2"], 1)]
         first.run("keelson init")
         second.join(first, "store")
-        first.run("keelson addon enable monitoring --set interval=2s")
+        # The test reads the alerts while the store has no quorum.
+        first.run("keelson addon enable monitoring --set interval=2s --set authentication=none")
 
         def get(path):
             done = lab.run("nsenter", f"--target={first.pid}", "--net", "curl", "-sf", f"127.0.0.1:9090/api/v1/{path}", check=False)

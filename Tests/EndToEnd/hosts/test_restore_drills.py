@@ -109,7 +109,7 @@ class OtherSite(Case):
     @lab.slow(30)
     def test_the_history_and_the_data_of_add_ons_move_to_a_new_host(self):
         old, new = self.machines("old", "new")
-        old.run("keelson up --members 1; keelson addon enable monitoring")
+        old.run("keelson up --members 1; keelson addon enable monitoring --set authentication=none")
         old.kubectl("create", "configmap", "deleted", "--from-literal=key=value")
         old.kubectl("delete", "configmap", "deleted")
 

@@ -38,7 +38,7 @@ def create_team(environment: dict[str, str], name: str) -> None:
 @contextlib.contextmanager
 def cluster() -> Iterator[lab.Cluster]:
     with lab.Cluster(*FLAGS) as made:
-        made.keelson("addon", "enable", "monitoring", "--set=interval=2s", "--set=max-series=20000")
+        made.keelson("addon", "enable", "monitoring", "--set=interval=2s", "--set=max-series=20000", "--set=authentication=none")
         for name in "a", "b":
             create_team(made.environment, name)
         os.environ["KUBECONFIG"] = made.environment["KUBECONFIG"]

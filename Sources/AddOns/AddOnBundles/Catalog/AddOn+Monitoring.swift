@@ -4,7 +4,7 @@ import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 7, summary: "Prometheus-compatible metrics and alerts",
+    name: "monitoring", version: 8, summary: "Prometheus-compatible metrics and alerts",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",
@@ -23,9 +23,11 @@ extension AddOn {
         name: "external-url", defaultValue: "auto", help: "base URL for the links in alerts",
         format: .url.alsoAccepting("auto")),
       AddOnSetting(
-        name: "authentication", defaultValue: "none",
-        help: "token requires credentials for queries from pods and hosts",
-        format: .init(description: "none or token") { ["none", "token"].contains($0) }),
+        name: "authentication", defaultValue: "token",
+        help:
+          "token requires credentials; with none, all pods and local users can read all metrics",
+        format: .init(description: "none or token") { ["none", "token"].contains($0) },
+        earlierDefault: ("none", beforeVersion: 8)),
     ],
     preferredPort: 9090
   ) { MonitoringBundle(context: $0).bundle }
@@ -52,20 +54,24 @@ private struct MonitoringBundle {
   private var proxyPath: String { "/api/v1/namespaces/\(namespace)/services/prometheus:9090/proxy" }
 
   var bundle: AddOnBundle {
-    let login = requiresToken ? "-u :TOKEN " : ""
+    let token = "kubectl -n \(namespace) create token metrics-reader"
+    let login = requiresToken ? "-u \":$(\(token))\" " : ""
     let inClusterHint = context.hostAddress.map { _ in
       "Grafana data source:   http://prometheus.\(namespace):9090"
     }
+    let accessHint =
+      requiresToken
+      ? "Password for Grafana:  \(token) --duration 8760h"
+      : "Require a token:       keelson addon enable monitoring --set authentication=token"
     return AddOnBundle(
       objects: [APIObjectReference("v1", "Namespace", name: namespace).makeObject()]
-        + MonitoringKinds.definitions + roles + service + proxyCredentials + [
-          ClusterAlerts.prometheusRule(in: namespace)
-        ],
+        + MonitoringKinds.definitions + roles + clientAccounts + service + proxyCredentials
+        + MonitoringKinds.silencePolicy + [ClusterAlerts.prometheusRule(in: namespace)],
       process: AddOnProcess(
         arguments: arguments, healthPath: proxyPath + "/-/ready", needsStoreCertificate: true),
       hints: [
         "Query from this host:  curl \(login)'127.0.0.1:\(context.port)/api/v1/query?query=up'",
-        inClusterHint, "Scrape your own pods:  keelson help monitoring",
+        inClusterHint, accessHint, "Scrape your own pods:  keelson help monitoring",
         "Add host metrics:      apt-get install prometheus-node-exporter (on each host)",
         "Set up alerts:         keelson help alerts",
       ].compactMap(\.self))
@@ -129,6 +135,20 @@ private struct MonitoringBundle {
         name, in: namespace, to: "metrics-reader",
         for: ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]),
     ]
+  }
+
+  /// The service accounts whose tokens an administrator gives to Grafana and amtool.
+  private var clientAccounts: [JSONValue] {
+    let reader = APIObjectReference(
+      "v1", "ServiceAccount", namespace: namespace, name: "metrics-reader")
+    let subject: JSONValue = [
+      "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(reader.name),
+    ]
+    let silences = RBACManifests.rule("keelson.dev", ["silences"], ["list", "create", "patch"])
+    let binding = RBACManifests.binding(
+      "keelson:metrics-reader", in: namespace, to: reader.name, for: subject)
+    return [reader.makeObject(), binding]
+      + RBACManifests.serviceAccountWithRole("silence-editor", in: namespace, [silences])
   }
 
   private var roles: [JSONValue] {

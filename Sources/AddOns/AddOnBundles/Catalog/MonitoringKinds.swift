@@ -133,6 +133,39 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
       ]))
   }
 
+  /// The admission policy that rejects a new Silence that has already ended. The rules of a schema
+  /// cannot read the time.
+  static var silencePolicy: [JSONValue] {
+    let (api, name) = ("admissionregistration.k8s.io/v1", "silences.keelson.dev")
+    let seconds =
+      "object.spec.duration.findAll('[0-9]+[wdhms]').map(part, int(part.find('[0-9]+')) * "
+      + "{'w': 604800, 'd': 86400, 'h': 3600, 'm': 60, 's': 1}[part.find('[a-z]')]).sum()"
+    let now = "int(timestamp(object.metadata.creationTimestamp))"
+    let endsLater = "!has(object.spec.endsAt) || int(timestamp(object.spec.endsAt)) >= \(now)"
+    let lastsLonger =
+      "!has(object.spec.startsAt) || !has(object.spec.duration) || "
+      + "int(timestamp(object.spec.startsAt)) + \(seconds) >= \(now)"
+    let resources: JSONValue = [
+      "apiGroups": ["keelson.dev"], "apiVersions": ["*"], "operations": ["CREATE"],
+      "resources": ["silences"],
+    ]
+    let validations: JSONValue = [
+      ["expression": .string(endsLater), "message": "spec.endsAt must be in the future"],
+      [
+        "expression": .string(lastsLonger),
+        "message": "spec.startsAt plus spec.duration must be in the future",
+      ],
+    ]
+    return [
+      APIObjectReference(api, "ValidatingAdmissionPolicy", name: name).makeObject([
+        "spec": ["matchConstraints": ["resourceRules": [resources]], "validations": validations]
+      ]),
+      APIObjectReference(api, "ValidatingAdmissionPolicyBinding", name: name).makeObject([
+        "spec": ["policyName": .string(name), "validationActions": ["Deny"]]
+      ]),
+    ]
+  }
+
   private static func validations(_ messagesByRule: KeyValuePairs<String, String>) -> JSONValue {
     let rules = messagesByRule.map { rule, message -> JSONValue in
       ["rule": .string(rule), "message": .string(message)]

@@ -50,7 +50,8 @@ public struct AddOnHostFiles {
 
   func readInstallation() throws -> AddOnInstallation? {
     guard Files.exists(installationFile) else { return nil }
-    return try AddOnInstallation(decoding: try Files.read(installationFile), file: installationFile)
+    return try AddOnInstallation(
+      of: addOn, decoding: try Files.read(installationFile), file: installationFile)
   }
 
   /// Returns the settings of a new installation, with a free port and a random password.
@@ -62,7 +63,8 @@ public struct AddOnHostFiles {
       }
       return free
     }
-    return AddOnInstallation(port: port ?? 0, password: Hex.encode(SecureRandom.bytes(24)))
+    return AddOnInstallation(
+      of: addOn, port: port ?? 0, password: Hex.encode(SecureRandom.bytes(24)))
   }
 
   private func isFree(_ port: UInt16) -> Bool {

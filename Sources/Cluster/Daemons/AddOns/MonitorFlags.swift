@@ -20,8 +20,9 @@ struct MonitorFlags {
       "allow", .repeated,
       help: "CIDR ranges of clients that may connect, in addition to loopback and node addresses")
     flags.declare(
-      "authentication", .text, default: "none",
-      help: "none, or token to require a Kubernetes token that may read metrics")
+      "authentication", .text,
+      help: "none, or token to require a Kubernetes token that may read metrics (default: token "
+        + "with --kubeconfig)")
     flags.declare(
       "external-url", .text, default: "auto",
       help: "base URL for the links in alerts; auto uses the first --listen address")
@@ -68,11 +69,10 @@ struct MonitorFlags {
     }
     var settings = MonitorSettings(directory: directory, interval: interval)
     settings.clusterStatus = try clusterStatusProvider()
-    settings.requiresToken = values.text("authentication") == "token"
-    guard
-      settings.requiresToken
-        ? !values.text("kubeconfig").isEmpty : values.text("authentication") == "none"
-    else {
+    let hasCluster = !values.text("kubeconfig").isEmpty
+    let authentication = values.nonEmptyText("authentication") ?? (hasCluster ? "token" : "none")
+    settings.requiresToken = authentication == "token"
+    guard settings.requiresToken ? hasCluster : authentication == "none" else {
       throw InvalidFlagError("--authentication: expected none, or token together with --kubeconfig")
     }
     settings.limits = try storageLimits()
