@@ -37,10 +37,10 @@ extension HostUpgrade {
 
   /// Prints the setting that keeps the monitor open to its existing clients.
   func printOpenMonitor() async {
-    guard plan.roles.contains(.controlPlane),
-      let records = try? await store.withStore({ try await $0.addOnRecords() }),
-      records.contains(where: { $0.state == .enabled && $0.choices["authentication"] == "none" })
-    else { return }
+    guard plan.roles.contains(.controlPlane) else { return }
+    let records = try? await store.withStore { try await $0.addOnRecords() }
+    let monitor = records?.first { $0.name == "monitoring" && $0.state == .enabled }
+    guard monitor?.choices["authentication"] == "none" else { return }
     printOutput(
       "The add-on monitoring keeps the setting authentication=none, so all pods can read all "
         + "metrics.\nAfter the upgrade, give its clients a token, and set authentication=token; "
