@@ -191,7 +191,7 @@ let table = [
     [
       "Base", "Netlink", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Cryptography", "EventLoop",
       "Transport", "StoreClient", "Objects", "PodHistory", "ImageStoreCore", "ImageStore",
-      "NodeNetworkCore", "NodeAgentCore",
+      "NodeNetworkCore", "NodeNetwork", "NodeAgentCore",
     ]),
 
   Row(

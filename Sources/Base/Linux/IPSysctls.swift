@@ -8,14 +8,44 @@ public enum IPSysctls {
   /// The IP families that the kernel supports. It may have been booted without IPv6.
   public static var families: [IPFamily] { Files.exists(ipv6Directory) ? [.v4, .v6] : [.v4] }
 
-  /// Returns true if forwarding was disabled before.
-  @discardableResult public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
-    let path =
-      family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6SysctlPath("forwarding", of: "all")
-    guard try Files.read(path) == "0\n" else { return false }
+  public static func isForwarding(_ family: IPFamily) throws(Errno) -> Bool {
+    try Files.read(forwardingPath(family)) != "0\n"
+  }
+
+  public static func enableForwarding(_ family: IPFamily) throws(Errno) {
     if family == .v6 { try keepAcceptingRouterAdvertisements() }
-    try Files.open(path, .write).write("1")
-    return true
+    try Files.open(forwardingPath(family), .write).write("1")
+  }
+
+  /// Disables forwarding, which the kernel applies to every link, and enables it again for `links`.
+  public static func disableForwarding(_ family: IPFamily, except links: [String]) throws(Errno) {
+    try Files.open(forwardingPath(family), .write).write("0")
+    for link in links where Files.exists(forwardingPath(family, of: link)) {
+      try Files.open(forwardingPath(family, of: link), .write).write("1")
+    }
+  }
+
+  /// The names of the links that support the family.
+  public static func links(_ family: IPFamily) throws(Errno) -> [String] {
+    try Files.list(directory(family)).filter { $0 != "all" && $0 != "default" }
+  }
+
+  /// The links that forward packets even if `isForwarding` is false, which only IPv4 allows.
+  public static func forwardingLinks(_ family: IPFamily) throws(Errno) -> [String] {
+    guard family == .v4 else { return [] }
+    return try links(family).filter { (try? Files.read(forwardingPath(family, of: $0))) == "1\n" }
+  }
+
+  private static func directory(_ family: IPFamily) -> String {
+    family == .v4 ? "/proc/sys/net/ipv4/conf" : ipv6Directory
+  }
+
+  private static func forwardingPath(_ family: IPFamily, of link: String) -> String {
+    "\(directory(family))/\(link)/forwarding"
+  }
+
+  private static func forwardingPath(_ family: IPFamily) -> String {
+    family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : forwardingPath(family, of: "all")
   }
 
   /// Enables or disables IPv6 on a cluster link before it comes up. In both cases, a pod on the
@@ -36,7 +66,7 @@ public enum IPSysctls {
   /// By default, a router ignores router advertisements. A host that gets its default route from
   /// them would lose that route when forwarding is enabled.
   private static func keepAcceptingRouterAdvertisements() throws(Errno) {
-    for link in try Files.list(ipv6Directory) where !["all", "default", "lo"].contains(link) {
+    for link in try links(.v6) where link != "lo" {
       do throws(Errno) {
         guard try Files.read(ipv6SysctlPath("accept_ra", of: link)) == "1\n",
           try Files.read(ipv6SysctlPath("forwarding", of: link)) == "0\n"

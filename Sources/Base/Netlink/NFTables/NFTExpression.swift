@@ -41,17 +41,23 @@ struct NFTExpression {
   }
 
   enum MetaKey: UInt32 {
+    case inputName = 6
+    case outputName = 7
     case transport = 16
+    case inputKind = 26
   }
 
   enum ConntrackKey: UInt32 {
     case state = 0
+    case status = 2
     case destinationPort = 12
     case ipv4Destination = 20
     case ipv6Destination = 22
   }
 
   static let randomGenerator: UInt32 = 1
+  /// The kernel's `IPS_DST_NAT`.
+  static let destinationNATStatus: UInt32 = 0x20
 
   static func loadConstant(_ value: [UInt8]) -> Self {
     Self("immediate", [1: first], [dataAttribute(2, value)])
@@ -68,6 +74,8 @@ struct NFTExpression {
   }
 
   static var connectionState: Self { Self("ct", [1: first, 2: ConntrackKey.state.rawValue]) }
+
+  static var connectionStatus: Self { Self("ct", [1: first, 2: ConntrackKey.status.rawValue]) }
 
   static func loadConntrackOriginal(_ key: ConntrackKey, into index: Int) -> Self {
     let direction: UInt8 = 0
@@ -87,6 +95,12 @@ struct NFTExpression {
   static func loadAddressType(of side: AddressSide) -> Self {
     let addressType: UInt32 = 3
     return Self("fib", [1: first, 2: addressType, 3: side.rawValue])
+  }
+
+  static var loadReversePathExists: Self {
+    let (outputInterface, byInputInterface, isPresent): (UInt32, UInt32, UInt32) = (1, 0x8, 0x20)
+    let flags = AddressSide.source.rawValue | byInputInterface | isPresent
+    return Self("fib", [1: first, 2: outputInterface, 3: flags])
   }
 
   // MARK: - Matches

@@ -28,6 +28,17 @@ extension NFTStatement {
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
     case .destinationIsLocal: [.loadAddressType(of: .destination), .isLocalRoute]
     case .sourceIsLocal: [.loadAddressType(of: .source), .isLocalRoute]
+    case .hasReversePath: [.loadReversePathExists, .compare(.equal, UInt8(1))]
+    case .destinationIsTranslated:
+      [.connectionStatus, .mask(NFTExpression.destinationNATStatus), .compare(.unequal, UInt32(0))]
+    case .inputInterface(let name): [.loadMeta(.inputName, into: 0), .matchesName(name)]
+    case .inputIsBridge: [.loadMeta(.inputKind, into: 0), .matchesName("bridge")]
+    case .vxlanIdentifier(let identifier):
+      [
+        .loadPayload(.transport, offset: 12, count: 3, into: 0),
+        .compare(.equal, Array(NFTExpression.bytes(of: identifier.byteSwapped).dropFirst())),
+      ]
+    case .isIPInIP: [NFTField.transport.loadExpression(family), .compare(.equal, UInt8(4))]
     case .isMember(let key, let set): key.loadExpressions(family) + [.lookUp(in: set)]
     case .updateElement(let key, let value, let set, let seconds):
       (key + value).loadExpressions(family) + [.modifySet(set, .update, seconds: seconds, family)]
@@ -63,6 +74,13 @@ extension NFTExpression {
   fileprivate static var isLocalRoute: Self {
     .compare(.equal, UInt32(NetworkRoute.Kind.local.rawValue))
   }
+
+  /// A complete name is padded to the kernel's `IFNAMSIZ`, and a prefix is not.
+  fileprivate static func matchesName(_ name: String) -> Self {
+    let bytes = Array(name.utf8)
+    if bytes.last == UInt8(ascii: "*") { return .compare(.equal, Array(bytes.dropLast())) }
+    return .compare(.equal, Array((bytes + [UInt8](repeating: 0, count: 16)).prefix(16)))
+  }
 }
 
 extension NFTField {
@@ -83,6 +101,8 @@ extension NFTField {
       .loadConntrackOriginal(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
     case .originalPort: .loadConntrackOriginal(.destinationPort, into: index)
     case .randomNumber(let bound): .randomNumber(below: bound, into: index)
+    case .inputInterface: .loadMeta(.inputName, into: index)
+    case .outputInterface: .loadMeta(.outputName, into: index)
     }
   }
 
@@ -114,6 +134,7 @@ extension Sequence<NFTField> {
       switch field {
       case .sourceAddress, .destinationAddress, .originalAddress: count + family.addressBytes / 4
       case .transport, .destinationPort, .originalPort, .randomNumber: count + 1
+      case .inputInterface, .outputInterface: count + 4
       }
     }
   }

@@ -16,6 +16,10 @@ public enum NFTField: Hashable, Sendable {
   case originalPort
   /// `numgen random mod 3`
   case randomNumber(below: UInt32)
+  /// `iifname`
+  case inputInterface
+  /// `oifname`
+  case outputInterface
 }
 
 /// A match or an action within a rule. Each comment shows how `nft` spells it. Addresses must be of
@@ -39,6 +43,18 @@ public enum NFTStatement: Equatable, Sendable {
   case destinationIsLocal
   /// `fib saddr type local`
   case sourceIsLocal
+  /// `fib saddr . iif oif exists`: the route to the source leads through the input interface.
+  case hasReversePath
+  /// `ct status dnat`
+  case destinationIsTranslated
+  /// `iifname "eth0"`, or `iifname "eth*"` for a prefix
+  case inputInterface(String)
+  /// `meta iifkind "bridge"`
+  case inputIsBridge
+  /// `@th,96,24 107`
+  case vxlanIdentifier(UInt32)
+  /// `meta l4proto 4`
+  case isIPInIP
   /// `KEY @set`
   case isMember([NFTField], in: NFTSet)
 

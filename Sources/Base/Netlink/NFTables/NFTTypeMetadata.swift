@@ -11,6 +11,7 @@ enum NFTTypeMetadata {
     case ipv6Address = 8
     case transport = 12
     case port = 13
+    case interfaceName = 41
   }
 
   private enum ExpressionKind: UInt32 {
@@ -45,6 +46,7 @@ enum NFTTypeMetadata {
     case .transport: .transport
     case .destinationPort, .originalPort: .port
     case .randomNumber: .integer
+    case .inputInterface, .outputInterface: .interfaceName
     }
   }
 
@@ -58,6 +60,8 @@ enum NFTTypeMetadata {
         case .destinationAddress, .originalAddress: (.payload, [ipHeader, source + 1])
         case .destinationPort, .originalPort: (.payload, [transportHeader, 2])
         case .transport: (.meta, [NFTExpression.MetaKey.transport.rawValue])
+        case .inputInterface: (.meta, [NFTExpression.MetaKey.inputName.rawValue])
+        case .outputInterface: (.meta, [NFTExpression.MetaKey.outputName.rawValue])
         case .randomNumber(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
         }
       return encodeExpression(kind, arguments.map(NFTExpression.bytes))

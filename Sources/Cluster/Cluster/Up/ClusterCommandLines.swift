@@ -331,7 +331,16 @@ struct ClusterCommandLines {
       "--agent-dir", directory.nodePath(site.nodes[0]), "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue, "--overlay",
       plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
-    ] + BGPFlags.arguments(for: plan.network.bgp)
+    ] + BGPFlags.arguments(for: plan.network.bgp) + trustedSourceFlags
+  }
+
+  private var trustedSourceFlags: [String] {
+    // The packets of a CNI plugin's pods may arrive on any interface.
+    let ranges =
+      plan.network.trustedRanges + (plan.nodeSettings.usesCNIPlugins ? plan.clusterRanges : [])
+    let servers = plan.membership == nil ? "" : commaSeparatedAPIEndpoints(at: routableHost)
+    return (ranges.isEmpty ? [] : ["--trusted-cidr", ranges.commaList])
+      + (servers.isEmpty ? [] : ["--api-servers", servers])
   }
 
   private func dnsFlags(_ site: Site) -> [String] {

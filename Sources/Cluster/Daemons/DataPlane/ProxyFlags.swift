@@ -45,6 +45,11 @@ public struct ProxyFlags {
       help: "overlay network for traffic to pods on other nodes: none (host routes), vxlan, "
         + "ipip or wireguard")
     BGPFlags.declare(in: &flags)
+    declareTrustedRanges(in: &flags)
+    flags.declare(
+      "api-servers", .repeated,
+      help: "comma-separated IP:PORT addresses of API servers; their hosts may connect to pods and "
+        + "cluster IPs even if they are not nodes")
     declareCacheFlags(in: &flags)
     flags.declare(
       "pod-routes", .boolean, default: "true",
@@ -66,6 +71,13 @@ public struct ProxyFlags {
         + "disables this port")
     flags.declareLogLevel()
     return flags
+  }
+
+  public static func declareTrustedRanges(in flags: inout FlagSet) {
+    flags.declare(
+      "trusted-cidr", .repeated,
+      help: "network whose machines may connect directly to pod IPs and cluster IPs, such as "
+        + "192.0.2.0/24; can be repeated; an empty value removes all")
   }
 
   private static func declareCacheFlags(in flags: inout FlagSet) {
@@ -93,6 +105,7 @@ public struct ProxyFlags {
     try BGPFlags(values).apply(to: &settings.bgp)
     try Self.validateIPFamilies(
       settings.overlay, settings.bgp, families: settings.networks.map(\.family))
+    settings.trustedRanges = try (trustedRanges() ?? []) + apiServerHosts()
     settings.routesPods = values.boolean("pod-routes")
     guard settings.routesPods || settings.overlay != .wireguard else {
       throw InvalidFlagError(
@@ -110,6 +123,31 @@ public struct ProxyFlags {
       throw InvalidFlagError("--sync-period: expected a duration from 100ms to 1h")
     }
     return settings
+  }
+
+  /// Returns nil if the flag is not given.
+  public func trustedRanges() throws(InvalidFlagError) -> [IPRange]? {
+    guard values.isGiven("trusted-cidr") else { return nil }
+    return try values.listValue("trusted-cidr").filter { !$0.isEmpty }.map {
+      text throws(InvalidFlagError) in
+      guard let range = IPRange(text) else {
+        throw InvalidFlagError(
+          "--trusted-cidr \(text): expected a CIDR range, such as 192.0.2.0/24")
+      }
+      return range
+    }
+  }
+
+  private func apiServerHosts() throws(InvalidFlagError) -> [IPRange] {
+    try values.listValue("api-servers").map { text throws(InvalidFlagError) in
+      let host = text.split(byte: ":").dropLast().joined(separator: ":").filter {
+        !"[]".contains($0)
+      }
+      guard let address = IPAddress(host) else {
+        throw InvalidFlagError("--api-servers \(text): expected IP:PORT, such as 192.0.2.10:6443")
+      }
+      return IPRange(only: address)
+    }
   }
 
   /// Returns nil for `auto`.

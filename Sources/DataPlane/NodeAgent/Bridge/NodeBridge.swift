@@ -2,6 +2,8 @@ public import Base
 import Linux
 import Netlink
 public import NodeAgentCore
+import NodeNetwork
+import NodeNetworkCore
 
 /// Configures a `BridgeLayout` in the kernel. All methods can be repeated after a crash.
 public struct NodeBridge {
@@ -23,6 +25,30 @@ public struct NodeBridge {
       guard let link = try kernel.link(named: BridgeLayout.name) else { return .nobody }
       return link.hardwareAddress == layout.hardwareAddress ? .thisCluster : .anotherCluster
     }
+  }
+
+  /// Closes the bridge's addresses to other machines. Call it before `create`, because servers
+  /// listen on the bridge before a proxy runs.
+  public func addToHostFilter() throws(HostOperationError) {
+    for range in layout.ranges {
+      var request = HostFilterRequest()
+      request.bridgeRanges = [range]
+      try HostFilter.change(range.family) { filter throws(Errno) in
+        try filter.add(request, named: filterRequestName, needsForwarding: false)
+      }
+    }
+  }
+
+  public func removeFromHostFilter() throws(HostOperationError) {
+    for family in IPSysctls.families {
+      try HostFilter.change(family) { filter throws(Errno) in
+        try filter.remove(named: filterRequestName)
+      }
+    }
+  }
+
+  private var filterRequestName: String {
+    "bridge-" + String(CRC32C.checksum(Bytes(layout.hardwareAddress)), radix: 16)
   }
 
   /// Creates the bridge and its NAT rules. If two clusters try concurrently, one fails.

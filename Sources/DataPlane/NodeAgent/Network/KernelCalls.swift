@@ -2,6 +2,8 @@ import Base
 import Linux
 import Netlink
 import NodeAgentCore
+import NodeNetwork
+import NodeNetworkCore
 
 // Shorthands for kernel requests that the pod network uses in several places.
 
@@ -25,6 +27,16 @@ extension NetlinkSocket {
 
   mutating func existingLink(named name: String) throws(Errno) -> NetworkLink {
     try reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
+  }
+}
+
+extension HostFilter {
+  static func change(_ family: IPFamily, _ body: (HostFilter) throws(Errno) -> Void)
+    throws(HostOperationError)
+  {
+    try mapErrnoToHostFailure(to: "update the nftables table \(HostFilterRules.tableName)") {
+      () throws(Errno) in try body(HostFilter(family))
+    }
   }
 }
 

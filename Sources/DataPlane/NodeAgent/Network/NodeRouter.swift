@@ -2,6 +2,7 @@ import Base
 import Linux
 import Netlink
 import NodeAgentCore
+import NodeNetwork
 import NodeNetworkCore
 
 /// The built-in pod network. It configures the host as a router, and gives each pod a veth link and
@@ -16,7 +17,7 @@ import NodeNetworkCore
 ///     last-address     where the search for a free address resumes; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
   private let routings: [NodeRouting]
-  /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
+  /// The ranges of pods that CNI plugins connect. Only with WireGuard do they have tables.
   private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
   private let directory: String
@@ -33,9 +34,7 @@ final class NodeRouter: Sendable {
     routings = settings.families.map {
       NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory)
     }
-    let protectsPlugins =
-      settings.overlay == .wireguard && settings.cniConfigurationDirectory != nil
-    pluginRoutings = (protectsPlugins ? settings.families : []).map {
+    pluginRoutings = (settings.cniConfigurationDirectory == nil ? [] : settings.families).map {
       NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory + "/cni")
     }
     self.settings = settings
@@ -110,12 +109,48 @@ final class NodeRouter: Sendable {
 
   /// With WireGuard, adds the rules that drop unencrypted traffic of pods that CNI plugins connect.
   func dropUnencryptedCNIPodTraffic() throws(HostOperationError) {
-    for routing in pluginRoutings { try prepareHost(for: routing) }
+    for routing in pluginRoutings where settings.overlay == .wireguard {
+      try prepareHost(for: routing)
+    }
+  }
+
+  /// Enables and filters IP forwarding before a CNI plugin can enable it without a filter.
+  func filterCNIPodTraffic() throws(HostOperationError) {
+    try prepared.withLock { _ throws(HostOperationError) in
+      for routing in pluginRoutings { try enableForwarding(for: routing) }
+    }
+  }
+
+  /// Lets a pod's traffic pass the host filter if CNI plugins gave it addresses outside the
+  /// cluster's ranges.
+  func allowCNIPod(_ attachment: PodAttachment, addresses: [String]) throws(HostOperationError) {
+    for address in addresses.compactMap({ IPAddress($0) }) {
+      guard let network = settings.families.first(where: { $0.family == address.family }),
+        !network.clusterRange.contains(address), !network.podRange.contains(address)
+      else { continue }
+      var request = HostFilterRequest()
+      request.pluginPods = [address]
+      try HostFilter.change(address.family) { filter throws(Errno) in
+        try filter.add(request, named: "pod-" + attachment.sandboxID, needsForwarding: false)
+      }
+    }
+  }
+
+  /// Undoes `allowCNIPod`.
+  func forgetCNIPod(_ attachment: PodAttachment) throws(HostOperationError) {
+    for family in IPSysctls.families {
+      try HostFilter.change(family) { filter throws(Errno) in
+        try filter.remove(named: "pod-" + attachment.sandboxID)
+      }
+    }
   }
 
   /// Restores the tables that a firewall's reload has flushed, and the routes that a network
   /// manager has deleted. Throws if a pod is still unreachable.
   func repairTablesAndRoutes() throws(HostOperationError) {
+    for routing in routings {
+      try HostFilter.change(routing.range.family) { filter throws(Errno) in try filter.restore() }
+    }
     if prepared.withLock({ !$0.isDisjoint(with: pluginRoutings) }) {
       try dropUnencryptedCNIPodTraffic()
     }
@@ -159,7 +194,7 @@ final class NodeRouter: Sendable {
     }
   }
 
-  /// Removes the node's tables and routes. IP forwarding stays on, as other software may need it.
+  /// Removes the node's tables and routes, and its requests to the host filter.
   func removeTablesAndRoutes() throws(HostOperationError) {
     guard Files.exists(directory) else { return }
     for name in try HostFileOperations.list(directory) where !name.hasPrefix(Self.lastAddressName) {
@@ -168,6 +203,9 @@ final class NodeRouter: Sendable {
         try NFTable(routing).remove()
         try mapErrnoToHostFailure(to: "remove the route to \(routing.range)") { () throws(Errno) in
           try NetlinkSocket.performChange(routing.unreachable.deletion, ignoring: .noProcess)
+        }
+        try HostFilter.change(routing.range.family) { filter throws(Errno) in
+          try filter.remove(named: routing.table)
         }
       }
       try HostFileOperations.removeTree(path)
@@ -191,16 +229,24 @@ final class NodeRouter: Sendable {
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try HostFileOperations.makeDirectories(directory)
-      try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
+      try enableForwarding(for: routing)
       try mapErrnoToHostFailure(to: "set up routing for \(routing.range) on this host") {
         () throws(Errno) in
         try NetlinkSocket.performChange(routing.unreachable.addition, ignoring: .exists)
-        try IPSysctls.enableForwarding(routing.range.family)
       }
       try table.loadScript(
         isForPlugins ? routing.pluginEncryptionScript(settings) : routing.nftScript(settings))
       prepared.insert(routing)
+    }
+  }
+
+  /// Records the range first, so that `removeTablesAndRoutes` finds it after a crash.
+  private func enableForwarding(for routing: NodeRouting) throws(HostOperationError) {
+    try HostFileOperations.makeDirectories(directory)
+    try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
+    let request = settings.filterRequest(for: routing.range)
+    try HostFilter.change(routing.range.family) { filter throws(Errno) in
+      try filter.add(request, named: routing.table, needsForwarding: true)
     }
   }
 

@@ -130,6 +130,7 @@ public final class PodNetwork: Sendable {
     throws(HostOperationError)
   {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
+    try router.forgetCNIPod(attachment)
     let namespace = try podSandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
     let result = try SmallStateFile.read(
       at: podSandbox.previousResultPath, as: PodNetworkResult.init(decoding:))
@@ -155,6 +156,9 @@ public final class PodNetwork: Sendable {
       // Ignore errors, because the pod must keep running on a full disk.
       if let claim = spec.addressClaim { try? router.reserve(addresses, for: claim) }
     } else {
+      // Ignore errors, because the pod must keep running on a full disk.
+      try? router.allowCNIPod(attachment, addresses: result.addresses)
+      try? router.filterCNIPodTraffic()
       try router.dropUnencryptedCNIPodTraffic()
     }
     try bridgeFilter.enableIfNeeded(attachment.chain)
@@ -185,6 +189,7 @@ public final class PodNetwork: Sendable {
     if isCorrupt { try undoAttachment(attachment, in: podSandbox) }
     let result: PodNetworkResult
     if let chain {
+      try router.filterCNIPodTraffic()
       try router.dropUnencryptedCNIPodTraffic()
       // Plugins store their addresses on disk, so DEL must be called even after a power failure.
       try mapErrnoToHostFailure(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
@@ -196,6 +201,7 @@ public final class PodNetwork: Sendable {
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runAddCommand()
       }
       try bridgeFilter.enableIfNeeded(chain)
+      try router.allowCNIPod(attachment, addresses: result.addresses)
     } else {
       try SmallStateFile.write(attachment.encoded, at: podSandbox.attachmentPath)
       result = PodNetworkResult(

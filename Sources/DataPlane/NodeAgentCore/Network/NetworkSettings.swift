@@ -45,6 +45,16 @@ public struct NetworkSettings: Hashable, Sendable {
     return [ipv4, ipv6].compactMap(\.self)
   }
 
+  /// Returns what the node needs from the host filter for one of its pod ranges.
+  public func filterRequest(for podRange: IPRange) -> HostFilterRequest {
+    var request = HostFilterRequest()
+    request.podRanges =
+      [podRange] + families.map(\.clusterRange).filter { $0.family == podRange.family }
+    request.nodeRanges = unmasqueradedRanges.filter { $0.family == podRange.family }
+    request.hasAsymmetricRoutes = cniConfigurationDirectory != nil
+    return request
+  }
+
   /// Returns the kubelet's reason if the node rejects a pod because of its sysctls, or else nil.
   public func admissionFailure(of spec: SandboxSpec) -> PodFailure? {
     for sysctl in spec.sysctls {

@@ -13,9 +13,10 @@ enum SettingKey {
   static let (agentFlag, apiServerFlag) = ("agent-flag.", "apiserver-flag.")
   static let (quota, proxyMode) = ("quota-backend-bytes", "proxy-mode")
   static let (overlay, stubDomains) = ("overlay", "dns-stub-domain")
+  static let trustedRanges = "trusted-cidr"
   /// The settings that can be set to their default explicitly. The default is stored as an empty
   /// value.
-  static let withDefaultValue = [proxyMode, overlay, stubDomains]
+  static let withDefaultValue = [proxyMode, overlay, stubDomains, trustedRanges]
   static let (registries, scheduler) = ("registries.yaml", "scheduler.yaml")
   /// The files in the cluster directory, with the role that needs each.
   static let files: [String: HostRoles] = [registries: .node, scheduler: .controlPlane]
@@ -49,6 +50,8 @@ extension ClusterPlan {
     values[SettingKey.overlay] = network.overlay == .hostRoutes ? nil : network.overlay.rawValue
     values[SettingKey.stubDomains] =
       network.stubDomains.isEmpty ? nil : network.stubDomains.joined(separator: ",")
+    values[SettingKey.trustedRanges] =
+      network.trustedRanges.isEmpty ? nil : network.trustedRanges.commaList
     return values
   }
 
@@ -65,6 +68,9 @@ extension ClusterPlan {
       if key == SettingKey.quota { storeQuotaBytes = Int64(value) ?? 0 }
       if key == SettingKey.proxyMode { network.proxyMode = ProxyMode(rawValue: value) }
       if key == SettingKey.overlay { network.overlay = OverlayMode(rawValue: value) ?? .hostRoutes }
+      if key == SettingKey.trustedRanges {
+        network.trustedRanges = value.split(byte: ",").compactMap { IPRange(String($0)) }
+      }
       if key == SettingKey.stubDomains {
         network.stubDomains = value.split(byte: ",").filter { !$0.isEmpty }.map(String.init)
       }

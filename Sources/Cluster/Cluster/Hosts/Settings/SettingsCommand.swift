@@ -39,6 +39,7 @@ extension Command {
       "overlay", .text,
       help: "encapsulation of pod traffic between nodes: none, vxlan, ipip or wireguard")
     flags.declareStubDomains()
+    ProxyFlags.declareTrustedRanges(in: &flags)
     flags.declare("registries", .text, help: "file to use as registries.yaml on every node")
     flags.declare(
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
@@ -109,6 +110,7 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
     changes[SettingKey.overlay] = overlay == .hostRoutes ? "" : overlay.rawValue
   }
   changes[SettingKey.stubDomains] = try values.stubDomains()?.joined(separator: ",")
+  changes[SettingKey.trustedRanges] = try ProxyFlags(values: values).trustedRanges()?.commaList
   var files: [String: Bytes] = [:]
   let fileFlags = [
     ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),

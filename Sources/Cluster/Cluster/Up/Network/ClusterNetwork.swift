@@ -102,6 +102,7 @@ struct ClusterNetwork {
   /// Creates the missing parts of the network.
   func create() throws(HostOperationError) {
     guard let bridge else { return }
+    try bridge.addToHostFilter()
     try bridge.create(excluding: podRanges + serviceRanges)
     try bridge.mountHostNamespace(at: directory.hostNamespace)
     for site in networkNamespaces {
@@ -142,9 +143,17 @@ struct ClusterNetwork {
       for site in networkNamespaces.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
     }
-    for namespacePath in networkNamespaces.compactMap(\.namespace) + [directory.hostNamespace] {
+    try bridge.removeFromHostFilter()
+    for namespacePath in networkNamespaces.compactMap(\.namespace) {
+      if Mounts.isMountPoint(namespacePath) {
+        // The host filter has files, which would outlast the namespace.
+        try Namespaces.withNamespace(network: namespacePath) {
+          Result(catching: ProxyKernelWriter.removeFromHostFilter)
+        }.get()
+      }
       try Mounts.removeTree(namespacePath)
     }
+    try Mounts.removeTree(directory.hostNamespace)
   }
 }
 

@@ -13,6 +13,7 @@ struct NetworkOptions {
   let enforcesPolicies: Bool?
   let addsFirewallRules: Bool?
   let stubDomains: [String]?
+  let trustedRanges: [IPRange]?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -30,6 +31,7 @@ struct NetworkOptions {
     flags.declare("policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
     flags.declareFirewallRules(default: "on")
     flags.declareStubDomains()
+    ProxyFlags.declareTrustedRanges(in: &flags)
   }
 
   init(_ values: FlagValues) throws(InvalidFlagError) {
@@ -41,6 +43,7 @@ struct NetworkOptions {
     enforcesPolicies = values.isGiven("policy") ? try values.isOn("policy") : nil
     addsFirewallRules = try values.addsFirewallRules()
     stubDomains = try values.stubDomains()
+    trustedRanges = try proxy.trustedRanges()
   }
 
   func apply(to plan: inout NetworkPlan) {
@@ -50,6 +53,7 @@ struct NetworkOptions {
     if let scheduler { plan.scheduler = scheduler }
     if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
     if let stubDomains { plan.stubDomains = stubDomains }
+    if let trustedRanges { plan.trustedRanges = trustedRanges }
     if let addsFirewallRules { plan.addsFirewallRules = addsFirewallRules }
   }
 }

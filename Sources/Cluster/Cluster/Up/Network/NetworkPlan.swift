@@ -25,6 +25,8 @@ struct NetworkPlan: Hashable, Sendable {
   var addsFirewallRules = true
   /// The values of the DNS servers' flag `--stub-domain`.
   var stubDomains: [String] = []
+  /// The networks whose machines may connect directly to pods and cluster IPs.
+  var trustedRanges: [IPRange] = []
 
   /// The longest prefix that has enough addresses for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 25
@@ -59,6 +61,9 @@ struct NetworkPlan: Hashable, Sendable {
     enforcesPolicies = json["policy"] != false
     addsFirewallRules = json["firewallRules"] != false
     stubDomains = (json["stubDomains"]?.array ?? []).compactMap(\.string)
+    trustedRanges = (json["trustedCIDRs"]?.array ?? []).compactMap {
+      $0.string.flatMap { IPRange($0) }
+    }
   }
 
   var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
@@ -70,7 +75,7 @@ struct NetworkPlan: Hashable, Sendable {
       "ipvsScheduler": scheduler.rawValue.json, "policy": enforcesPolicies.json,
       "firewallRules": addsFirewallRules.json,
       "bgp": ["as": Int64(bgp.asNumber).json, "peers": bgp.peers.map(\.description).json],
-      "stubDomains": stubDomains.json,
+      "stubDomains": stubDomains.json, "trustedCIDRs": trustedRanges.map(\.description).json,
     ]
   }
 }

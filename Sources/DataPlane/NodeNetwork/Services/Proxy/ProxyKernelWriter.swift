@@ -1,10 +1,11 @@
 import Base
 import Linux
 import Netlink
+import NetworkModel
 public import NodeNetworkCore
 
-/// Applies each `KernelUpdate` in this network namespace: for each IP family, the routes, one
-/// backend and the conntrack entries.
+/// Applies each `KernelUpdate` in this network namespace: for each IP family, the host filter, the
+/// routes, one backend and the conntrack entries.
 ///
 /// Rules are written before routes and removed after them. IPVS needs a route that makes the
 /// Service CIDR local, and without the rules that route would expose the host's ports on every
@@ -19,6 +20,8 @@ public final class ProxyKernelWriter {
   private var conntrack: NetlinkSocket
   private let wireGuard: WireGuardSocket?
   private var mayHaveStaleRules = true
+
+  private static let filterRequestName = "proxy"
 
   private struct IPFamilyState {
     let network: NodeNetworkSettings
@@ -103,6 +106,11 @@ public final class ProxyKernelWriter {
     _ = consume lock
   }
 
+  /// Removes only the proxy's part of the host filter, for a namespace that is about to be deleted.
+  public static func removeFromHostFilter() throws(ProxyFailure) {
+    for family in IPSysctls.families { try removeFilterRequest(family) }
+  }
+
   func apply(_ update: KernelUpdate, now: Instant) throws(ProxyFailure) -> KernelUpdateResult {
     for (index, network) in zip(stacks.indices, update.networks)
     where stacks[index].network != network {
@@ -110,6 +118,9 @@ public final class ProxyKernelWriter {
     }
     var outcome = KernelUpdateResult()
     for stack in stacks {
+      if let nodes = update.nodes, try updateFilter(of: stack.network, nodes: nodes) {
+        outcome.differences += 1
+      }
       outcome.differences += try stack.write(update.services, now: now)
       if let nodes = update.nodes {
         outcome.differences += try stack.routes.synchronize(nodes: nodes)
@@ -135,6 +146,27 @@ public final class ProxyKernelWriter {
     return outcome
   }
 
+  /// Adapts the host filter to the host's current bridges.
+  func restoreFilter() throws(Errno) {
+    for stack in stacks { try HostFilter(stack.family).restore() }
+  }
+
+  /// Returns whether IP forwarding had to be enabled. Even a node without pods needs it, because it
+  /// forwards NodePort traffic.
+  private func updateFilter(of network: NodeNetworkSettings, nodes: [String: NodeRecord])
+    throws(ProxyFailure) -> Bool
+  {
+    var request = HostFilterRequest(
+      network, nodes: nodes.values.flatMap(\.addresses),
+      trusting: settings.trustedRanges + settings.bgp.peers.map { IPRange(only: $0.address) })
+    request.hasAsymmetricRoutes = !settings.routesPods || settings.bgp.isEnabled
+    if settings.routesPods { request.overlay = settings.overlay }
+    return try mapErrorToProxyFailure(to: "enable and filter IP forwarding") {
+      try HostFilter(network.family)
+        .add(request, named: Self.filterRequestName, needsForwarding: true)
+    }
+  }
+
   /// Removes the rules that an earlier proxy created in another mode or for another IP family.
   private func removeStaleRules() throws(ProxyFailure) {
     guard mayHaveStaleRules else { return }
@@ -151,6 +183,13 @@ public final class ProxyKernelWriter {
     if mode == nil { try ClusterRoutes.removeRoutesAndTunnels(family) }
     if mode != .ipvs { try IPVSBackend.removeKernelState(family) }
     if mode != .nftables { try NFTablesBackend.removeTable(family, mode: .nftables) }
+    if mode == nil { try removeFilterRequest(family) }
+  }
+
+  private static func removeFilterRequest(_ family: IPFamily) throws(ProxyFailure) {
+    try mapErrorToProxyFailure(to: "update the nftables table \(HostFilterRules.tableName)") {
+      try HostFilter(family).remove(named: filterRequestName)
+    }
   }
 
   private func deleteConntrackEntries(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {

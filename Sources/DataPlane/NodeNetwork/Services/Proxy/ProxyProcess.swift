@@ -123,6 +123,8 @@ public final class ProxyProcess {
   }
 
   private func readHostAddresses() {
+    // Ignore errors, because the next periodic check repeats this and reports them.
+    try? kernel.restoreFilter()
     do { setHostAddresses(try HostAddressMonitor.readAddresses()) } catch {
       logger.warn(
         "failed to read the host's addresses; node ports keep using the previous addresses",

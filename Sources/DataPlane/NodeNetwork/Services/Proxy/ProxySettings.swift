@@ -1,4 +1,4 @@
-import Base
+public import Base
 public import NodeNetworkCore
 
 /// The configuration of a proxy.
@@ -11,6 +11,8 @@ public struct ProxySettings: Sendable {
   public var scheduler = IPVSScheduler.wrr
   public var overlay = OverlayMode.hostRoutes
   public var bgp = BGPSettings()
+  /// The networks that may connect to pods and cluster IPs, in addition to nodes and BGP peers.
+  public var trustedRanges: [IPRange] = []
   /// Whether the proxy routes to the pods of other nodes. False if a CNI plugin does so.
   public var routesPods = true
   public var syncPeriod = Duration.seconds(10)

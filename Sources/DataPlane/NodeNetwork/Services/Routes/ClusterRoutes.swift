@@ -38,12 +38,6 @@ final class ClusterRoutes {
   func synchronize(nodes: [String: NodeRecord]) throws(ProxyFailure) -> Int {
     let family = network.family
     var differences = 0
-    // Even a node without pods forwards NodePort traffic.
-    if try mapErrorToProxyFailure(
-      to: "enable IP forwarding", { try IPSysctls.enableForwarding(family) })
-    {
-      differences += 1
-    }
     let device = overlay?.deviceName
     if try mapErrorToProxyFailure(
       to: device.map { "set up the device \($0)" } ?? "remove a tunnel", updateTunnel)
@@ -73,8 +67,7 @@ final class ClusterRoutes {
     return differences + plan.deletions.count
   }
 
-  /// Removes all routes and tunnels that a proxy created. IP forwarding stays enabled, because
-  /// other programs may need it.
+  /// Removes all routes and tunnels that a proxy created.
   static func removeRoutesAndTunnels(_ family: IPFamily) throws(ProxyFailure) {
     try mapErrorToProxyFailure(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
