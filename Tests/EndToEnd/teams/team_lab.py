@@ -7,7 +7,6 @@ The teams are created with the manifest of the manual's page `teams`.
 """
 
 import contextlib
-import json
 import os
 import re
 import sys
@@ -23,16 +22,11 @@ PAGE = HERE.parents[2] / "Sources/Programs/Manual/Pages/security/teams.md"
 BLOCKS = re.findall(r"^```sh\n(.*?)^```", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 FLAGS = ("--nodes=2", "--ingress=kubernetes.io/hostname=n2", "--load-balancer-pool=nodes",
          "--apiserver-flag=history-max-size=4Mi")
-NODES = "10.243.0.0/24"
 
 
 def create_team(environment: dict[str, str], name: str) -> None:
     (manifest,) = [block for block in BLOCKS if "kind: ResourceQuota" in block]
     lab.run("bash", "-ec", manifest.replace("TEAM=shop", f"TEAM={name}"), env=environment)
-    # Ingress requests and scrapes come from the nodes.
-    policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "nodes"},
-              "spec": {"podSelector": {}, "ingress": [{"from": [{"ipBlock": {"cidr": NODES}}]}]}}
-    lab.run("kubectl", "-n", name, "create", "-f-", input=json.dumps(policy), env=environment)
 
 
 @contextlib.contextmanager

@@ -7,7 +7,7 @@ import unittest
 import lab
 import team_lab
 import web
-from team import EDGE, Team, exporter, ingress, manifest, query
+from team import EDGE, SHARED_NODE, Team, exporter, ingress, manifest, query
 
 A, B = Team("a"), Team("b")
 RESTRICTED = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}
@@ -47,6 +47,28 @@ class Boundaries(unittest.TestCase):
         self.assertEqual(quota["used"].keys(), quota["hard"].keys())
         A.create(ingress("theft", B.host, ["/"]))
         A.await_event("HostReserved")
+
+    def test_the_manifest_admits_the_ingress_and_the_monitor_on_another_node(self):
+        def why():
+            return lab.cluster.keelson("why", "ingress/web", "-n", "a", check=False).stdout
+
+        def set_peers(*rules):
+            A.kubectl("patch", "networkpolicy/namespace-and-dns-only", "--type=merge", "-p", json.dumps({"spec": {"ingress": rules}}))
+        # The Ingress runs on n2, and the monitor on n1.
+        near, far = exporter("web", "echo"), exporter("far", "echo far_total 1")
+        near["spec"] |= {"nodeSelector": SHARED_NODE}
+        far["spec"] |= {"nodeSelector": {"kubernetes.io/hostname": "n2"}}
+        near["spec"]["containers"][0]["env"] = [{"name": "VERSION", "value": "0"}]
+        A.create(near, far, ingress("web", A.host, ["/"]),
+                 manifest("Service", "web", spec={"selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}]}))
+        A.await_version("0")
+        lab.until(lambda: query("far_total"), "a scrape")
+        lab.until(lambda: "is served at" in why(), why)
+        rules = json.loads(A.kubectl("get", "networkpolicy/namespace-and-dns-only", "-ojson").stdout)["spec"]["ingress"]
+        self.addCleanup(set_peers, *rules)
+        set_peers({"from": [{"namespaceSelector": {}}]})
+        lab.until(lambda: query('up{pod="far"} == 0'), "a failed scrape")
+        self.assertRegex(why(), "pod/web is isolated by the NetworkPolicy namespace-and-dns-only.* 8080 from the Ingress on node n2")
 
     def test_an_auth_url_needs_the_consent_of_an_isolated_namespace(self):
         for team in A, B:

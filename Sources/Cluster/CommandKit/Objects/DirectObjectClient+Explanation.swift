@@ -40,7 +40,7 @@ extension DirectObjectClient {
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
     }
     for marker in try await existingKeys(of: livenessKeys) + [object] { _ = view.put(marker) }
-    if object.objectKey?.kind == .networkPolicy {
+    if object.objectKey?.kind == .networkPolicy || object.objectKey?.kind == .ingress {
       let records = try await self.readView(of: [], below: [NetworkPolicyKey.prefix])
       for record in records.objects(in: .network) { _ = view.put(record) }
     }

@@ -5,11 +5,11 @@ public import Objects
 public import ReconcilerKit
 
 /// Publishes the data that nodes need to enforce NetworkPolicies under `/network/policy/`: each
-/// policy, and the labels of each pod and namespace. A cluster without policies has no such
-/// records.
+/// policy, the labels of each pod and namespace, and a synthetic pod for each node. A cluster
+/// without policies has no such records.
 ///
-/// Each pod, namespace and policy has a work key. The key `everything` publishes the first policy
-/// after the records of all pods, and removes those records after the last policy is deleted.
+/// Each record has a work key. The key `everything` publishes the first policy after the records of
+/// all pods, and removes those records after the last policy is deleted.
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
   public let collections: [KeyCollection] = [
@@ -20,6 +20,8 @@ public struct NetworkPolicyReconciler: Reconciler {
   /// A transaction of the store has at most 128 compares and as many writes.
   private static let intentsMax = 50
   private static let nodesNamedMax = 3
+  /// The name prefix of a node's synthetic pod. No pod's name contains a colon.
+  private static let nodePrefix = "node:"
 
   public init() {}
 
@@ -30,17 +32,17 @@ public struct NetworkPolicyReconciler: Reconciler {
     var policyKeys: [WorkKey] {
       view.objects(.networkPolicy).compactMap(Self.policyKey).map { .key(.policy($0)) }
     }
-    if Self.mayChangeEnforcement(from: old, to: new) { return policyKeys }
-    guard let key = Self.policyKey(of: object) else { return [] }
+    let warningKeys = Self.mayChangeEnforcement(from: old, to: new) ? policyKeys : []
+    guard let key = Self.policyKey(of: object) else { return warningKeys }
     if key.isPolicy {
       if Self.hasPublishedPolicy(in: view, besides: key) { return [.key(.policy(key))] }
       // The other policies are not published until the first one is, so queue them too.
       return [.everything, .key(.policy(key))] + (view[.policy(key)] == nil ? [] : policyKeys)
     }
     if view[.policy(key)] != nil || Self.hasPublishedPolicy(in: view) {
-      return [.key(.policy(key))]
+      return [.key(.policy(key))] + warningKeys
     }
-    return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
+    return view.count(of: .networkPolicy) == 0 ? [] : [.everything] + warningKeys
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
@@ -61,7 +63,8 @@ public struct NetworkPolicyReconciler: Reconciler {
     }
     // Pods and namespaces can be unpublished even if a policy is published. This happens if they
     // were created while the only policy was deleted and recreated.
-    let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.policyKey)
+    let peers = [Kind.namespace, .pod, .node].flatMap { view.objects($0) }.compactMap(
+      Self.policyKey)
     let missing = Self.recordUpdateSteps(for: peers.filter { view[.policy($0)] == nil }, in: view)
     // Publish the first policy last. A node that received it before the records of pods and
     // namespaces would block allowed traffic.
@@ -75,6 +78,9 @@ public struct NetworkPolicyReconciler: Reconciler {
     if case .policy(let key) = object.key { return key }
     guard let key = object.objectKey else { return nil }
     if key.kind == .pod { return .pod(namespace: key.namespace, name: key.name) }
+    if key.kind == .node {
+      return .pod(namespace: PolicyPod.systemNamespace, name: nodePrefix + key.name)
+    }
     if key.kind == .namespace { return .namespace(key.name) }
     return key.kind == .networkPolicy ? .policy(namespace: key.namespace, name: key.name) : nil
   }
@@ -120,6 +126,11 @@ public struct NetworkPolicyReconciler: Reconciler {
     var value = JSONObject()
     switch key {
     case .pod(let namespace, let name):
+      if let node = name.removingPrefix(nodePrefix) {
+        let addresses =
+          view[ObjectKey(.node, name: node)].map { NodeRecord($0.json).addresses } ?? []
+        return addresses.isEmpty ? nil : PolicyPod(nodeAt: addresses).record
+      }
       let pod = view[ObjectKey(.pod, namespace: namespace, name: name)]
       return pod.flatMap { PolicyPod($0.json) }?.record
     case .namespace(let name):

@@ -65,6 +65,10 @@ extension ObjectStatusExplainer {
       guard let cause = explainMissingEndpoints(of: backend) else { continue }
       return cause.prependingEffect("\(ingress.title) returns 503")
     }
+    let backends = record.routes.flatMap(\.backends) + record.passthroughBackends.values
+    if let cause = explainBlockingPolicy(from: placement.records.keys.sorted(), to: Set(backends)) {
+      return cause.prependingEffect("\(ingress.title) fails some or all requests")
+    }
     let mode = record.policy.usesPassthrough ? ", with TLS passthrough" : ""
     return StatusExplanation(
       "\(ingress.title) is served at \(formatList(placement.addresses))\(mode)", suggestion: hint)

@@ -179,9 +179,9 @@ extension PolicyPod {
 
   /// Returns the pod with only its addresses of one family, or nil if it has none.
   fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
-    let matching = addresses.filter { $0.family == family }
-    guard !matching.isEmpty else { return nil }
-    return PolicyPod(namespace: namespace, addresses: matching, labels: labels, ports: ports)
+    var pod = self
+    pod.addresses.removeAll { $0.family != family }
+    return pod.addresses.isEmpty ? nil : pod
   }
 }
 

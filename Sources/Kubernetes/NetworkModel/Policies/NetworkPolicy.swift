@@ -62,7 +62,7 @@ public struct NetworkPolicy: Equatable, Sendable {
   }
 
   public func selects(_ pod: PolicyPod) -> Bool {
-    pod.namespace == namespace && subjects.matches(pod.labels)
+    !pod.isNode && pod.namespace == namespace && subjects.matches(pod.labels)
   }
 }
 
@@ -92,7 +92,11 @@ public struct PolicyPodSelector: Hashable, Sendable {
       case .named(let name): name == pod.namespace
       case .selected(let selector): labels.map(selector.matches) ?? selector.isEverything
       }
-    return isInside && pods.matches(pod.labels)
+    guard pod.isNode else { return isInside && pods.matches(pod.labels) }
+    // A node's addresses are also those of its other processes and of forwarded node ports, so only
+    // a selector that requires one of the labels selects them.
+    return isInside && !pods.matches([:])
+      && PolicyPod.hostProcessLabels.contains(where: pods.matches)
   }
 }
 

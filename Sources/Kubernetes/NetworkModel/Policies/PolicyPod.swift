@@ -5,9 +5,16 @@ import Objects
 /// The fields of a pod that network policies use.
 public struct PolicyPod: Equatable, Sendable {
   public let namespace: String
-  public let addresses: [IPAddress]
+  public var addresses: [IPAddress]
   public let labels: [String: String]
   public let ports: [NamedPort]
+  /// Whether this is a synthetic pod for a node's addresses; see `init(nodeAt:)`.
+  public private(set) var isNode = false
+
+  /// The namespace of the synthetic pods.
+  public static let systemNamespace = "kube-system"
+  /// The labels that select the Ingress and the monitor, which are host processes.
+  static let hostProcessLabels = [["k8s-app": "keelson-ingress"], ["k8s-app": "keelson-monitor"]]
 
   public init(
     namespace: String, addresses: [IPAddress], labels: [String: String], ports: [NamedPort] = []
@@ -16,6 +23,13 @@ public struct PolicyPod: Equatable, Sendable {
     self.addresses = addresses
     self.labels = labels
     self.ports = ports
+  }
+
+  /// Creates the synthetic pod for the Ingress and the monitor on a node. They connect to the pods
+  /// of other nodes from the node's addresses.
+  public init(nodeAt addresses: [IPAddress]) {
+    self.init(namespace: Self.systemNamespace, addresses: addresses, labels: [:])
+    isNode = true
   }
 
   /// Reads the metadata and the spec of a core/v1 Pod.
@@ -49,7 +63,7 @@ public struct PolicyPod: Equatable, Sendable {
   /// selecting the CoreDNS pods, so it has their namespace and labels.
   public static func syntheticCoreDNSPod(at addresses: [IPAddress]) -> PolicyPod {
     PolicyPod(
-      namespace: "kube-system", addresses: addresses, labels: ["k8s-app": "kube-dns"],
+      namespace: systemNamespace, addresses: addresses, labels: ["k8s-app": "kube-dns"],
       ports: [
         NamedPort(name: "dns", transport: .udp, number: 53),
         NamedPort(name: "dns-tcp", transport: .tcp, number: 53),
@@ -67,8 +81,13 @@ public struct PolicyPod: Equatable, Sendable {
 
   /// Reads the value of a `NetworkPolicyKey.pod`. Returns nil if it has no address.
   public init?(record: JSONObject, namespace: String) {
-    let addresses = record["addresses"].list.compactMap { $0.string.flatMap { IPAddress($0) } }
+    let listed = record["nodeAddresses"] ?? record["addresses"]
+    let addresses = listed.list.compactMap { $0.string.flatMap { IPAddress($0) } }
     guard !addresses.isEmpty else { return nil }
+    guard record["nodeAddresses"] == nil else {
+      self.init(nodeAt: addresses)
+      return
+    }
     self.init(
       namespace: namespace, addresses: addresses, labels: record["labels"].labels,
       ports: record["ports"].list.compactMap { Self.parseNamedPort(.init(value: $0)) })
@@ -77,7 +96,9 @@ public struct PolicyPod: Equatable, Sendable {
   /// The stored form. Equal pods produce equal values.
   public var record: JSONObject {
     var record = JSONObject()
-    record["addresses"] = .array(addresses.map { .string($0.description) })
+    record[isNode ? "nodeAddresses" : "addresses"] = .array(
+      addresses.map { .string($0.description) })
+    if isNode { return record }
     record["labels"] = .object(
       JSONObject(labels.sorted { $0.key < $1.key }.map { .init(name: $0, value: .string($1)) }))
     guard !ports.isEmpty else { return record }

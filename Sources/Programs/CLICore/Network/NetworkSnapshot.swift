@@ -54,7 +54,8 @@ public struct NetworkSnapshot: Sendable {
     if let pod = pods[address] { return NetworkPeer(pod: pod, at: address) }
     let node = self[.node].first { NodeRecord($0.json).addresses.contains(address) }?.meta.name
     return NetworkPeer(
-      title: node.map { "node/\($0)" } ?? "\(address)", address: address, node: node)
+      title: node.map { "node/\($0)" } ?? "\(address)", address: address, node: node,
+      identity: node == nil ? nil : PolicyPod(nodeAt: [address]))
   }
 
   /// Returns whether a pod on the node has this `hostPort`.

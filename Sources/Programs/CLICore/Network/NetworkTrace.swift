@@ -146,6 +146,12 @@ public struct NetworkTrace: Sendable {
   func connectionPath(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption)
     -> ConnectionPath
   {
+    if case .outside = request.client, server.pod != nil {
+      throw TraceInterruption(
+        .route,
+        "the IP of \(server.title) is reachable only from pods, nodes and the networks in "
+          + "--trusted-cidr; expose it with a Service or a hostPort")
+    }
     let declared = (server.pod?.json["spec"]?["containers"]?.array ?? [])
       .flatMap { $0["ports"]?.array ?? [] }
       .first { $0["protocol"]?.string ?? "TCP" == request.transport.description }
