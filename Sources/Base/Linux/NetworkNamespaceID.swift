@@ -1,4 +1,3 @@
-public import Base
 internal import Glibc
 
 /// Identifies a network namespace until the next reboot.

@@ -19,6 +19,7 @@ import Testing
       "agent-flag.cluster-dns": "--cluster-dns=192.0.2.1\n--cluster-dns=192.0.2.2",
       "apiserver-flag.log-level": "--log-level=debug", "quota-backend-bytes": "8388608",
       "proxy-mode": "ipvs", "overlay": "wireguard", "dns-stub-domain": "a=192.0.2.1,b=192.0.2.2",
+      "trusted-cidr": "192.0.2.0/24,2001:db8::/32",
     ]
     for (key, value) in values {
       var plan = ClusterPlan.singleHost()

@@ -219,6 +219,7 @@ class Runtimes(lab.Case):
             "up --node-cidr 10.1.0.0/28": "from 8 to 25",
             "up --proxy-mode iptables": "auto, ipvs, nftables",
             "up --ipvs-scheduler fair": "rr, wrr",
+            "up --trusted-cidr 192.0.2.1": "expected a CIDR range",
             "up --overlay gre": "none, vxlan",
             "up --agent-flag restart-backof=1s": "did you mean --restart-backoff",
             "up --agent-flag cluster-dns=here": "expected IP addresses",

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import os
+import shutil
 import signal
 import socket
 import struct
@@ -43,6 +44,12 @@ class Driver(unittest.TestCase):
         self.directory = tempfile.mkdtemp(dir=lab.SCRATCH)
         self.host = self.namespace("host")
         self.host.ip("link set lo up")
+        self.addCleanup(self.remove_filter_files, set(Path("/run").glob("keelson-filter-*")))
+
+    def remove_filter_files(self, earlier):
+        """The tests delete their namespaces without a DEL for each pod."""
+        for path in set(Path("/run").glob("keelson-filter-*")) - earlier:
+            shutil.rmtree(path)
 
     def namespace(self, name):
         place = Place(f"{self.directory}/{name}", None)

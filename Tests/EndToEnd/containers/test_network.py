@@ -90,7 +90,6 @@ class Routed(Case):
         self.assertEqual(self.client.reach(self.server), self.client.address)
         self.assertEqual(self.client.reach(HOST), self.client.address)
         self.assertEqual(self.client.reach(OUTSIDE), HOST.address)
-        self.assertEqual(OUTSIDE.reach(self.client), OUTSIDE.address)
         self.assertEqual(HOST.reach(self.client), GATEWAY)
 
     def test_a_host_port_is_reached_from_everywhere(self):

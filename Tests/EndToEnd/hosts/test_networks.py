@@ -51,6 +51,24 @@ class Networks(StatusCase):
         lab.until(lambda: self.fetch(first, "a", "b") == "100000", second.logs)
         self.assertNotIn("keelson-vxlan", second.run("ip link"))
 
+    @lab.slow(20)
+    def test_only_the_hosts_of_the_cluster_and_trusted_networks_reach_pods(self):
+        control, node, neighbor = self.machines("c1", "n1", "other")
+        node.run("echo 0 > /proc/sys/net/ipv4/ip_forward")
+        control.run("keelson init --roles store,control-plane")
+        node.join(control)
+        address = shop.serve(control, "a", LARGE, node)
+        neighbor.run(f"ip route add 10.244.0.0/16 via {node.address}")
+
+        def reaches(host):
+            return lab.run("nsenter", f"--target={host.pid}", "--net", "curl", "-sm2", address, check=False).returncode == 0
+        lab.until(lambda: reaches(control), node.logs)
+        self.assertFalse(reaches(neighbor))
+        control.run(f"keelson settings set --trusted-cidr {neighbor.address}/32")
+        lab.until(lambda: reaches(neighbor), node.logs)
+        node.run("keelson down")
+        self.assertEqual(node.run("cat /proc/sys/net/ipv4/ip_forward; nft list tables"), "0\n")
+
     def test_up_changes_the_overlay_of_a_running_single_host_cluster(self):
         (host,) = self.machines("m1")
         host.run("keelson up --members 1 --nodes 2")

@@ -301,7 +301,7 @@ NODES = [node("n1", NODE_ADDRESS, own("10.244.0.0/24")),
 
 
 class Proxy:
-    """The node's `keelson proxy`, from the start of a `with` block to its end."""
+    """The node's `keelson proxy`, from the start of a `with` block to its end. It trusts `outside`."""
 
     def __init__(self, mode, *flags):
         # The isolation's /run ends with it.
@@ -310,7 +310,7 @@ class Proxy:
         self.command = [
             KEELSON, "proxy", "--node=n1", f"--node-ip={NODE_ADDRESS}", f"--table={self.table}",
             "--cluster-cidr", own("10.244.0.0/16"), "--service-cidr", own("10.96.0.0/12"),
-            f"--proxy-mode={mode}", *flags]
+            f"--proxy-mode={mode}", "--trusted-cidr", own("192.0.2.0/24"), *flags]
         self.text, self.revision = None, 0
         self.write()
 

@@ -132,6 +132,24 @@ class Refusals(Case):
                 self.assertEqual(rig.ask(rig.node, own("10.96.0.10"), 53, kind).host, rig.node)
 
 
+class Neighbors(Case):
+    def test_an_untrusted_machine_reaches_only_published_ports(self):
+        source = own("198.18.0.2")
+        rig.outside.add_address(source, "lo")
+        self.addCleanup(rig.outside.ip, f"address flush dev lo to {source}")
+        for host in rig.a, rig.far:
+            self.serve(host)
+            private, *published = self.targets()
+            server, = (each for each in rig.open_servers(UDP) if rig.servers[each][0] is host)
+            with rig.outside.socket(UDP) as client:
+                client.bind((source, 0))
+                for target in published:
+                    for closed in private, (host.address, TARGET_PORT):
+                        client.sendto(b"private", closed)
+                    client.sendto(b"published", target)
+                    self.assertEqual(server.recv(100), b"published")
+
+
 class SourceRanges(Case):
     def balance(self, *ranges, pod=None, **spec):
         objects = service("web", self.address, [pod or rig.a], self.node_port, type="LoadBalancer",

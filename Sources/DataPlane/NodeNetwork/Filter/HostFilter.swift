@@ -1,5 +1,6 @@
 public import Base
-import Linux
+public import Linux
+import Netlink
 public import NodeNetworkCore
 
 /// IP forwarding and the table of `HostFilterRules`, for one IP family in the calling thread's
@@ -35,7 +36,8 @@ public struct HostFilter {
     defer { extendLifetime(lock) }
     let (path, contents) = (requestPath(name), request.encoded)
     if (try? Files.read(path)) != contents { try Files.replace(path, with: contents) }
-    let enablesForwarding = try needsForwarding && !IPSysctls.isForwarding(family)
+    let isForwarding = try IPSysctls.isForwarding(family)
+    let enablesForwarding = needsForwarding && !isForwarding
     if enablesForwarding {
       let names = try IPSysctls.forwardingLinks(family)
       try Files.replace(forwardingRecord, with: Bytes(names.joined(separator: "\n")))
@@ -114,7 +116,18 @@ public struct HostFilter {
       .map(String.init)
   }
 
+  /// Returns the bridges of other programs' containers and virtual machines that use the family.
   private func guestBridges() throws(Errno) -> [String] {
-    try IPSysctls.links(family).filter(HostFilterRules.isGuestBridge)
+    let names = try IPSysctls.links(family).filter(HostFilterRules.isGuestBridge)
+    guard !names.isEmpty else { return [] }
+    var kernel = try NetlinkSocket(.route)
+    let indexes = Set(try kernel.addresses(family).filter(\.isGlobal).map(\.linkIndex))
+    var bridges: [String] = []
+    for name in names {
+      if let link = try kernel.link(named: name), indexes.contains(link.index) {
+        bridges.append(name)
+      }
+    }
+    return bridges
   }
 }

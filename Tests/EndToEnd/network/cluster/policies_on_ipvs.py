@@ -11,11 +11,11 @@ import three_nodes  # It makes the lab importable.
 import lab
 import test_net_check
 import test_policies
-from policy_scene import V4, V6
+from policy_scene import TRUSTED, V4, V6
 
 
 def cluster():
-    return lab.Cluster("--nodes", "3", "--dual-stack", "--proxy-mode", "ipvs")
+    return lab.Cluster("--nodes", "3", "--dual-stack", "--proxy-mode", "ipvs", TRUSTED)
 
 
 class Policies(test_policies.TruthTable, lab.Case):

@@ -15,6 +15,8 @@ from policy_cases import EVERYBODY, NODES, PORTS, labels, spec
 
 V4, V6 = socket.AF_INET, socket.AF_INET6
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/{}/networkpolicies"
+# The flag with which `stranger` can reach pods.
+TRUSTED = "--trusted-cidr=198.18.0.2/32,2001:db8:7::2/128"
 IDLE = "trap exit TERM; sleep 3600 & wait"
 
 Probe = collections.namedtuple("Probe", "client server port family by_service")

@@ -137,6 +137,7 @@ class Faults:
         self.ends("client unready", "service", "no ready endpoint")
         self.ends("client local", "service", "internalTrafficPolicy: Local, but no endpoint on n2")
         self.ends("outside svc/web", "service", "only from pods and nodes")
+        self.ends("outside pod/web:8080", "route", "only from pods, nodes and the networks in --trusted-cidr")
         node = "[fd00:10:243::2]" if self.family == V6 else "10.243.0.2"
         self.ends(f"outside {node}:81", "process", "nothing in node/n2 listens")
 

@@ -19,7 +19,7 @@ from pathlib import Path
 import lab
 from places import TCP, UDP
 from policy_cases import EVERYBODY, PEERS, block, cases, labels, spec
-from policy_scene import POLICIES, V4, V6, Scene, open_socket, pod
+from policy_scene import POLICIES, TRUSTED, V4, V6, Scene, open_socket, pod
 
 MERGE = "application/merge-patch+json"
 
@@ -146,7 +146,7 @@ class HostRoutes(TruthTable, lab.Case):
 
 
 class DualStackVXLAN(TruthTable, lab.Case):
-    flags = ("--nodes", "3", "--dual-stack", "--overlay", "vxlan")
+    flags = ("--nodes", "3", "--dual-stack", "--overlay", "vxlan", TRUSTED)
     own_host, families, share = True, (V4, V6), 3
 
     def test_with_policy_off_all_passes_and_the_policy_says_so(self):
@@ -184,7 +184,7 @@ class DualStackBridge(TruthTable, lab.Case):
                      "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}]}},
             {"type": "keelson", "mode": "arp-suppression", "dataDir": str(folder)}]}))
         cls.flags = ("--nodes", "3", "--dual-stack", f"--agent-flag=cni-conf-dir={folder}",
-                     "--agent-flag=cni-bin-dir=/usr/lib/cni")
+                     "--agent-flag=cni-bin-dir=/usr/lib/cni", TRUSTED)
         super().setUpClass()
 
     @classmethod
@@ -201,5 +201,5 @@ class DualStackBridge(TruthTable, lab.Case):
 
 @lab.slow(15)
 class DualStackHostRoutes(TruthTable, lab.Case):
-    flags = ("--nodes", "3", "--dual-stack")
+    flags = ("--nodes", "3", "--dual-stack", TRUSTED)
     own_host, families = True, (V4, V6)

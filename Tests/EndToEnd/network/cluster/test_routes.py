@@ -41,6 +41,7 @@ class Routes(unittest.TestCase):
             link set far up
             address add {rig.NODE_ADDRESS}/24 dev near
             address add {rig.SECOND_NODE_ADDRESS}/24 dev near\n""")
+        self.addCleanup(lab.run, lab.KEELSON, "proxy", "--cleanup")
 
     def start(self, *flags):
         return self.enterContext(rig.Proxy("nftables", "--sync-period=1s", *flags))
@@ -63,8 +64,6 @@ class Routes(unittest.TestCase):
     def test_with_bgp_a_node_in_another_subnet_is_reached_through_the_router(self):
         lab.run(*"ip route add default via 192.0.2.254".split())
         proxy = self.start("--bgp-peer=192.0.2.254=65000")
-        self.addCleanup(lab.run, lab.KEELSON, "proxy", "--cleanup")
-        self.addCleanup(proxy.kill)
         proxy.load([rig.node("afar", "203.0.113.1", "10.244.3.0/24")])
         self.assertEqual(routed_nodes(),
                          ["10.244.1.0/24 via 198.51.100.2", "10.244.3.0/24 via 192.0.2.254"])

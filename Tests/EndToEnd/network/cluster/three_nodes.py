@@ -16,6 +16,7 @@ sys.path.append(str(HERE.parents[1] / "containers"))
 
 import lab
 import places
+from policy_scene import TRUSTED
 
 OUTSIDE = None  # It is set before a test is imported.
 
@@ -23,7 +24,7 @@ OUTSIDE = None  # It is set before a test is imported.
 @contextlib.contextmanager
 def cluster():
     global OUTSIDE
-    with places.outside() as OUTSIDE, lab.Cluster("--nodes", "3", "--members", "3") as made:
+    with places.outside() as OUTSIDE, lab.Cluster("--nodes", "3", "--members", "3", TRUSTED) as made:
         yield made
 
 
