@@ -41,6 +41,7 @@ class HostMetrics(lab.Case):
         (uname,) = self.await_series("node_uname_info")
         self.assertEqual([uname[name] for name in ("job", "instance", "nodename", "hostname")],
                          ["node-exporter", "n1", "n1", socket.gethostname()])
+        self.assertEqual(list(Path(self.cluster.folder).glob("nodes/*/node-exporter*")), [])
         kibibytes = Path("/proc/meminfo").read_text().split()[1]
         self.await_series(f"sum(node_memory_MemTotal_bytes) == {kibibytes} * 1024")
         self.await_series('node_cpu_seconds_total{mode="idle"} and on (node) kube_node_info')

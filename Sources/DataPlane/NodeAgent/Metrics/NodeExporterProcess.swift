@@ -8,13 +8,15 @@ import Transport
 /// Runs the node exporter while its metrics are requested. Use it only on the loop's thread.
 ///
 /// The exporter listens on a Unix socket, so clients reach it only through the agent, which
-/// authenticates them.
+/// authenticates them. The socket has no name in the file system, so nothing is left behind.
 final class NodeExporterProcess {
   private let directory: NodeDirectory
   private let client: HTTPClient
   private let loop: EventLoop
   private let logger: Logger
   private var watcher: ProcessWatcher?
+  /// The unlinked socket file of the running exporter.
+  private var socketFile: FileDescriptor?
   private var idleTimer: LoopTimer?
   /// The last failure that was logged, so that it is not repeated for each scrape.
   private var loggedFailure: String?
@@ -29,8 +31,6 @@ final class NodeExporterProcess {
     self.logger = logger
     client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
-
-  private var socketPath: String { directory.path + "/node-exporter.sock" }
 
   /// A missing package is not an error, because the target would then be down permanently. The
   /// response has a metric that reports it.
@@ -51,7 +51,7 @@ final class NodeExporterProcess {
     if let idleTimer { loop.cancel(idleTimer) }
     idleTimer = loop.schedule(after: Self.idleTimeout) { [weak self] in self?.stop() }
     var endpoint = Endpoint(host: "localhost", port: 80)
-    endpoint.socketPath = socketPath
+    endpoint.socketPath = socketFile?.procPath
     client.send(.init("GET", "/metrics"), to: .init(endpoint), timeout: Self.requestTimeout) {
       switch $0 {
       case .success(let response):
@@ -76,8 +76,12 @@ final class NodeExporterProcess {
       command.dropsPrivileges = true
       command.networkNamespace = try Self.hostNetworkNamespace()
     }
-    let listener = try Socket.listen(atPath: socketPath)
+    let name = "node-exporter.sock"
+    let listener = try Socket.listen(atPath: "\(directory.path)/\(name)")
     defer { extendLifetime(listener) }
+    let parent = try Files.open(directory.path, [.read, .directory])
+    socketFile = try Files.resolvePath(name, in: parent, .beneath)
+    try Files.remove("\(directory.path)/\(name)")
     var specification = ProcessSpecification("/bin/sh", command.shellArguments)
     specification.environment = ["PATH=" + SubprocessResult.searchPath]
     specification.directory = "/"
