@@ -58,7 +58,7 @@ extension Command {
       printError("Warning: the backup does not contain \(reason)")
     }
     if stopped == nil { await backup.recordManualBackup(archive) }
-    return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
+    return archive.omittedVolumes == nil && archive.omittedHostData.isEmpty ? 0 : 1
   }
 }
 

@@ -78,7 +78,7 @@ extension Command {
       for reason in success.omittedData {
         printError("Warning: the backup does not contain \(reason)")
       }
-      if success.omittedVolumes?.failure != nil || !success.omittedData.isEmpty { return 1 }
+      if success.omittedVolumes != nil || !success.omittedData.isEmpty { return 1 }
     }
     return 0
   }
