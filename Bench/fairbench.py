@@ -190,7 +190,7 @@ def main():
             keelson("up", "--runtime=process", "--members=1")
             return 0 if measure(Cluster(f"{scratch}/d"), wishes) else 1
         finally:
-            keelson("down", "--purge")
+            keelson("down", "--purge", "--delete-backups", "--yes")
 
 
 sys.exit(main())

@@ -33,7 +33,7 @@ struct PolicyCluster {
       try keelson("image", "build", image, "--from-host", "busybox")
       try body(PolicyCluster(node, directory: directory))
     }
-    try keelson("down", "--purge")
+    try keelson("down", "--purge", "--delete-backups", "--yes")
     try outcome.get()
   }
 

@@ -59,7 +59,8 @@ enum PodBench {
       done
       \(try Tool.ip.path()) link set lo up && "$@"
       status=$?
-      "$0" down --purge --dir "$\(directoryVariable)" > /dev/null && exit $status
+      "$0" down --purge --delete-backups --yes --dir "$\(directoryVariable)" > /dev/null &&
+        exit $status
       """
     var shell = ProcessSpecification(
       try Tool.unshare.path(),

@@ -119,7 +119,6 @@ extension ClusterPlan {
       }
     }
     if flip() { plan.useSingleCA() }
-    plan.sharesDirectory = flip()
     plan.hasStaticPods = flip() && !plan.nodes.isEmpty
     (plan.network.isOn, plan.network.hostNodeCount) = (flip(), 1)
     (plan.network.enforcesPolicies, plan.network.addsFirewallRules) = (flip(), flip())

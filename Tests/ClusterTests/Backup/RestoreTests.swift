@@ -89,14 +89,6 @@ import Testing
     }
   }
 
-  @Test func `a restore detects unrelated files in the directory, so that a purge keeps them`()
-    throws
-  {
-    #expect(try !target(backup()).plan.sharesDirectory)
-    try write("", to: directory.path + "/notes.txt")
-    #expect(try target(backup()).plan.sharesDirectory)
-  }
-
   @Test
   func `a new host gets the backup's cluster plan and keys, and its old CA key is moved aside`()
     throws

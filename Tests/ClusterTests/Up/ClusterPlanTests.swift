@@ -26,7 +26,7 @@ import Testing
       var expected = ClusterPlan.generated(seed: seed)
       let received = try ClusterPlan(settings: expected.settings)
       (expected.members, expected.nodes, expected.components) = ([], [], [])
-      (expected.apiServers, expected.membership, expected.sharesDirectory) = ([], nil, false)
+      (expected.apiServers, expected.membership) = ([], nil)
       #expect(received == expected, "seed \(seed)")
     }
   }

@@ -34,7 +34,7 @@ class Released(unittest.TestCase):
         self.enterContext(lab.another_host())
         self.cluster = lab.Cluster()
         self.program = shutil.copy(RELEASES / release / "keelson", tempfile.mkdtemp(dir=lab.SCRATCH))
-        self.addCleanup(self.cluster.keelson, "down", "--purge")
+        self.addCleanup(self.cluster.keelson, "down", *lab.PURGE)
         self.keelson("up", "--nodes=1")
 
     def keelson(self, *words, **options):

@@ -39,6 +39,7 @@ from supplies import need
 KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/release/keelson"))
 WHOLE = bool(os.environ.get("KEELSON_WHOLE"))
 REGISTRY = "127.0.0.1:5000"
+PURGE = ("--purge", "--delete-backups", "--yes")
 DEADLINE_SECONDS = int(os.environ.get("LAB_DEADLINE_SECONDS", 60))
 
 # These are set before a test is imported.
@@ -148,14 +149,17 @@ class Cluster:
             for path in glob.glob(f"{self.folder}/logs/*.log"):
                 if path in str(error):
                     error.add_note(run("head", "-n", "40", path).stdout)
-            self.keelson("down", "--purge", check=False)
+            self.keelson("down", *PURGE, check=False)
             raise
         return self
 
     def __exit__(self, *_):
-        if os.path.exists(self.folder):
-            self.down("--purge")
-        assert not os.path.exists(self.folder), f"{self.folder} is left"
+        if os.path.exists(f"{self.folder}/cluster.json"):
+            self.down(*PURGE)
+        # The files that a test wrote are kept.
+        left = [path for pattern in ("cluster.json", "store/*/*", "nodes/*/pods", "nodes/*/volumes/pvc-*", "pki/**/*.key")
+                for path in glob.glob(f"{self.folder}/{pattern}", recursive=True)]
+        assert not left, f"left after the purge: {left}"
 
     def up(self, *flags):
         if not os.path.exists(f"{self.folder}/cluster.json"):

@@ -21,7 +21,7 @@ class ScriptCase(unittest.TestCase):
 
     def down(self) -> None:
         if os.path.exists(self.cluster):
-            lab.run(lab.KEELSON, "down", "--purge", f"--dir={self.cluster}")
+            lab.run(lab.KEELSON, "down", *lab.PURGE, f"--dir={self.cluster}")
 
     def run_script(self, script: Path, *arguments: str, checks: int | None = None, python: str = sys.executable,
                    timeout: int = 120) -> str:

@@ -120,12 +120,12 @@ class Life(lab.Case):
 
     def purge_needs_no_agent_and_no_supervisor(self):
         folder = self.cluster.folder
-        os.mkdir(f"{folder}/bound")
-        lab.run("mount", "--bind", str(self.host), f"{folder}/bound")
+        os.mkdir(f"{folder}/nodes/n1/bound")
+        lab.run("mount", "--bind", str(self.host), f"{folder}/nodes/n1/bound")
         for pattern in ("run/supervise.lock", "run/n*.pid", "nodes/*/pods/*/lock"):
             for path in glob.glob(f"{folder}/{pattern}"):
                 os.kill(int(Path(path).read_text().split()[0]), signal.SIGKILL)
-        done = self.cluster.down("--purge", "--dir", f"{os.path.relpath(folder)}/")
+        done = self.cluster.down(*lab.PURGE, "--dir", f"{os.path.relpath(folder)}/")
         self.assertRegex(done.stderr, "^Warning: cannot clean up .* on this host: pod .*clingy.*\n$")
         self.assertFalse(os.path.exists(folder))
         self.assertEqual(remains(folder, self.before), [])

@@ -187,7 +187,7 @@ class SharedHost(lab.Case):
             with lab.Cluster() as second:
                 self.assertNotEqual(self.start_static_pod(second), line)
                 # The check for leftover cgroups in `down` would find those of the first cluster.
-                second.keelson("down", "--purge")
+                second.keelson("down", *lab.PURGE)
             self.assertEqual(log.read_text().split(" F ")[1:], [line])
         self.assertEqual([*PODS.glob("default_static-n1_*"), *LINKS.glob("static-n1_*")], [])
         self.assertTrue((LINKS / "of-a-kubelet.log").exists())

@@ -19,7 +19,7 @@ PROLOGUE = """
 for name in apt dpkg; do mount --mkdir --bind /var/lib/$name "$HOME/var-lib/$name"; done
 mount --rbind "$HOME/var-lib" /var/lib
 exec 2>&1
-trap 'set +ev; kill $(jobs -p); keelson down --purge; unset KEELSON_DIR; keelson down --purge' EXIT
+trap 'set +ev; kill $(jobs -p); keelson down --purge -y; unset KEELSON_DIR; keelson down --purge -y' EXIT
 prints() {
   local deadline=$((SECONDS + DEADLINE))
   until eval "$1" > "$HOME/output" 2>&1 && grep -qF -- "$2" "$HOME/output"; do

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import isolation
 import lab
 import supplies
 
@@ -24,7 +25,7 @@ class Sidecars(unittest.TestCase):
             "mirrors": {"docker.io": {"endpoint": [f"http://{lab.REGISTRY}"]}}, "disable-default-registry-endpoint": True}))
         self.environment = {"PATH": os.environ["PATH"], "KEELSON_DIR": str(self.directory),
                             "KUBECONFIG": str(self.directory / "kubeconfig"), "HOME": str(self.directory.parent)}
-        self.addCleanup(self.keelson, "down", "--purge", check=False)
+        self.addCleanup(self.keelson, "down", *lab.PURGE, check=False)
         self.keelson("store", "up", "--members=1")
         self.sidecars = {name: self.start(name, *PROXY_FLAGS * (name == "proxy"))
                          for name in ("dns", "proxy", "agent", "scheduler", "controller-manager")}
@@ -54,6 +55,14 @@ class Sidecars(unittest.TestCase):
         self.assertEqual([self.sidecars[name].wait(60) for name in ("agent", "proxy", "dns")], [0, 0, 0])
         # Without its directory, the final `down` cannot clean up what is left.
         shutil.rmtree(self.directory)
+
+    def test_store_down_finds_the_sidecars_without_their_record(self):
+        pods = [path.name for path in self.directory.glob("nodes/*/pods/*")]
+        (self.directory / "run/sidecars.json").unlink()
+        self.keelson("store", "down", "--purge")
+        self.assertEqual([self.sidecars[name].wait(60) for name in ("agent", "proxy", "dns")], [0, 0, 0])
+        self.assertTrue(pods)
+        self.assertFalse(isolation.cgroups(pods))
 
     def test_an_api_server_can_be_added_and_the_store_becomes_a_cluster(self):
         self.start("apiserver")

@@ -22,7 +22,7 @@ class UnsupportedHost(unittest.TestCase):
         self.enterContext(lab.another_host())
         self.cluster = lab.Cluster()
         self.marker = f"{self.cluster.folder}-marker"
-        self.addCleanup(self.cluster.keelson, "down", "--purge")
+        self.addCleanup(self.cluster.keelson, "down", *lab.PURGE)
         done = lab.run(*prefix, lab.KEELSON, "up", "--members=1", *flags, env=self.cluster.environment)
         pod = lab.pod("app", f"touch {self.marker} || true", restartPolicy="Never")
         self.cluster.keelson("apply", "-f", "-", input=json.dumps(pod))

@@ -29,7 +29,7 @@ class Case(unittest.TestCase):
         self.cluster = lab.Cluster()
         self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
         self.install(program, padding=1)
-        self.addCleanup(self.cluster.down, "--purge")
+        self.addCleanup(self.cluster.down, *lab.PURGE)
         self.keelson("up", *([] if FIRST_RELEASE else ["--runtime=process"]))
         self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
         self.cluster.tls = self.cluster.tls_of("kubernetes-admin")

@@ -85,7 +85,7 @@ class Recovery(machines.Case):
         self.node.join(self.control)
         self.start_pod("second")
         self.assertEqual(self.output("second"), ["first", "second"])
-        self.assertIn("data deleted", self.node.run("keelson reset; keelson reset --purge"))
+        self.assertIn("data deleted", self.node.run("keelson reset; keelson reset --purge --yes"))
         self.assertEqual(list(self.node.disk.glob("*/*/*")), [])
 
     @lab.slow(35)
@@ -161,17 +161,18 @@ class Recovery(machines.Case):
 
 
 class Package(machines.Case):
-    def test_a_purge_keeps_volumes_and_add_on_data(self):
+    def test_a_purge_keeps_data_backup_keys_and_other_files(self):
         host = self.enterContext(Machine("n1", 1, bare=True))
-        kept = {"nodes/n1/volumes/pvc-1/image", "addons/monitoring/data/block"}
-        for name in kept | {"cluster.json", "nodes/n1/lease", "nodes/n2/lease", "addons/monitoring/kubeconfig"}:
+        kept = {"nodes/n1/volumes/pvc-1/image", "addons/monitoring/data/block", "pki/store-encryption.key", "logs/access.log"}
+        for name in kept | {"cluster.json", "nodes/n1/lease", "nodes/n2/lease", "pki/ca.key", "logs/n1.log",
+                            "addons/monitoring/kubeconfig"}:
             (host.disk / name).parent.mkdir(parents=True, exist_ok=True)
             (host.disk / name).touch()
         script = (PACKAGE / "debian/postrm").read_text()
         said = host.run("sh -s purge", input=script)
         self.assertEqual(set(host.run(f"find {DIRECTORY} -type f -printf '%P '").split()), kept)
         self.assertIn(f"kept the data in {DIRECTORY}/nodes/n1/volumes", said)
-        for name in "nodes/n1/volumes/pvc-1", "addons/monitoring/data":
+        for name in "nodes/n1/volumes/pvc-1", "addons/monitoring/data", "pki", "logs":
             shutil.rmtree(host.disk / name)
         host.run("sh -s purge", input=script)
         self.assertEqual(list(host.disk.iterdir()), [])

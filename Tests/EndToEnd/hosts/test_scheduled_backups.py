@@ -72,7 +72,7 @@ class Schedule(test_backups.Case):
         lab.until(lambda: record(host, "localhost")["intervalSeconds"] == 0, host.logs)
         self.assertNotIn("lastFailure", record(host, "localhost"))
         self.assertNotRegex(host.run(f"{UPGRADE}; keelson upgrade apply --skip-backup"), "backup +saved")
-        self.assertRegex(host.run("keelson down --purge"), f"backups deleted +{DIRECTORY}/backups")
+        self.assertRegex(host.run("keelson down --purge --delete-backups --yes"), f"backups deleted +{DIRECTORY}/backups")
 
     @lab.slow(100)
     def test_hosts_share_the_settings_and_keep_their_backups_through_a_reset(self):
@@ -100,7 +100,9 @@ class Schedule(test_backups.Case):
                 "claimRef": {"namespace": "default", "name": "db"}}
         create(host, {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "static"}, "spec": spec})
         host.run("keelson backups config --volumes --retention 1")
-        for command in "backups run", "backups", "backup /a.tar --volumes", "backup --verify /a.tar", "restore /a.tar --volumes-only":
+        for command in "backups run", "backup /a.tar --volumes":
+            self.assertIn("1 PVC (default/db)", host.fails(f"keelson {command}"))
+        for command in "backups", "backup --verify /a.tar", "restore /a.tar --volumes-only":
             self.assertIn("1 PVC (default/db)", host.run(f"keelson {command} 2>&1"))
         self.assertRegex(host.fails("keelson status >&2"), "BackupIncomplete: .*default/db")
         removed = f"scheduled-old-{files(host)[0].split('-')[2]}-20200101T000000Z.tar"
@@ -116,7 +118,7 @@ class Schedule(test_backups.Case):
                  "; keelson up --members 1; keelson store put secret plain-text-value; keelson backups run")
         self.assertEqual(host.run(f"grep -rl plain-text-value {DIRECTORY}/backups || true"), "")
         host.run(f"cp {DIRECTORY}/backups/* /backup; keelson backup --verify /backup"
-                 f"; openssl rand -hex 32 | cat - {keys} > /rotated; keelson down --purge")
+                 f"; openssl rand -hex 32 | cat - {keys} > /rotated; keelson down --purge --delete-backups --yes")
         self.assertIn("store encryption key file", host.fails("keelson restore /backup"))
         host.run("keelson restore /backup --passphrase-file /rotated")
         self.assertEqual(host.run("keelson store get secret --print-value-only"), "plain-text-value\n")

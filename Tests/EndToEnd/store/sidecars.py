@@ -271,16 +271,16 @@ class Sidecars(unittest.TestCase):
 
     def test_a_damaged_record_of_the_sidecars_is_reported(self):
         user = self.user
-        user.start("agent")
+        agent = user.start("agent")
         until(lambda: user.entries("/nodes/n1/heartbeat"), "the agent")
         record = user.state / "run/sidecars.json"
-        intact = record.read_bytes()
-        record.write_bytes(intact[:20])
-        for command in ["status"], ["store", "down"], ["scheduler"]:
+        record.write_bytes(record.read_bytes()[:20])
+        for command in ["status"], ["scheduler"]:
             done = user.keelson(*command, check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(f"cannot read {record}", done.stderr)
-        record.write_bytes(intact)
+        user.store("down")
+        self.assertEqual((agent.wait(60), record.exists()), (0, False))
 
     def test_a_sidecar_without_a_store_says_so(self):
         self.user.store("down", "--purge")

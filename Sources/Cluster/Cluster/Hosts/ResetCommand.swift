@@ -12,33 +12,23 @@ extension Command {
     flags.declare(
       "force", letter: "f", .boolean,
       help: "reset even if the cluster is unreachable, or would stop working without this host")
-    flags.declare("purge", .boolean, help: "also delete the data of volumes and add-ons")
+    ClusterPurge.declareFlags(in: &flags, purgeHelp: "also delete the data of volumes and add-ons")
+    flags.declareGracePeriodForPods()
     return flags
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
+    _ = try ClusterPurge.isRequested(by: values)
     guard let plan = try ClusterPlan.read(directory) else {
       printOutput("There is no cluster in \(directory.path), so there is nothing to reset.")
       if Files.exists(directory.resetMarker) {
-        try listOrPurgeRetainedData(in: directory, purges: values.boolean("purge"))
+        try await ClusterPurge(nil, in: directory, values: values, loop: loop)
+          .run(steps: StepPrinter())
       }
       return 0
     }
-    let reset = HostReset(
-      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
-      purges: values.boolean("purge"))
-    try await reset.run(directoryNamed: clusterPath(values))
+    try await HostReset(plan: plan, directory: directory, loop: loop, values: values).run()
     return 0
   }
-}
-
-/// Lists or deletes the data that an earlier reset kept.
-private func listOrPurgeRetainedData(in directory: ClusterDirectory, purges: Bool) throws {
-  let steps = StepPrinter()
-  for dataDirectory in try directory.dataDirectories() {
-    if purges { try Mounts.removeTree(dataDirectory) }
-    steps.printStep(purges ? "data deleted" : "data kept", dataDirectory)
-  }
-  if purges { try Files.remove(directory.resetMarker) }
 }
 
 /// Implements `keelson reset`. Without `--force`, nothing is stopped unless the cluster can run
@@ -47,11 +37,11 @@ private struct HostReset {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  let isForced: Bool
-  let purges: Bool
+  let values: FlagValues
   let steps = StepPrinter()
 
-  func run(directoryNamed pathArgument: String) async throws {
+  func run() async throws {
+    let gracePeriod = try values.gracePeriodForPods()
     var (record, hosts): (Host?, HostList) = (nil, HostList())
     try await ignoringErrorsIfForced {
       hosts = try await currentHosts()
@@ -59,11 +49,16 @@ private struct HostReset {
         try HostRemovalPlan.recordToRemove(leaving: try plan.requireMembership().host, in: hosts)
       }
     }
+    let purge = try await ClusterPurge(plan, in: directory, values: values, loop: loop)
+    var keepsData = false
     if plan.membership != nil { directory.setClusterCreatedMarker(true) }
     let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
     for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
       switch step {
-      case .stopComponents: try stop.stopAllButStore()
+      case .stopComponents:
+        try await GracefulPodShutdown(plan: plan, directory: directory, loop: loop)
+          .run(gracePeriod: gracePeriod, steps: steps)
+        try stop.stopAllButStore()
       case .remove(let host):
         try await ignoringErrorsIfForced {
           try await withStore { try await $0.remove(host) }
@@ -76,11 +71,10 @@ private struct HostReset {
           steps.printStep("cluster", "removed \(host.name)")
         }
       case .stopStore: try stop.stopStore()
-      case .deleteFiles: try stop.purge(namedAs: pathArgument, keepsData: !purges)
+      case .deleteFiles: keepsData = try purge.run(steps: steps)
       }
     }
-    guard try !directory.dataDirectories().isEmpty else { return }
-    try Files.update(directory.resetMarker, to: Bytes())
+    guard keepsData else { return }
     steps.printHeading(
       "PVCs get their volumes back if this host rejoins its cluster under the same name.")
     printOutput("To use a volume with another PVC: keelson help storage")
@@ -125,7 +119,7 @@ private struct HostReset {
       let reason =
         (error as? CommandError)?.message ?? (error as? HostList.Rejection)?.message
         ?? "the store is not responding: \(error)"
-      guard isForced else {
+      guard values.boolean("force") else {
         let risk =
           plan.roles.contains(.store)
           ? " (this deletes the store data on this host, which may be the only copy)" : ""

@@ -20,7 +20,7 @@ struct SidecarPlan {
   /// Reads `sidecars.json`. Returns nil if no sidecar has started since the store did.
   func readPlan() throws -> ClusterPlan? {
     guard store.isStoreOnly, Files.exists(file) else { return nil }
-    let advice = "delete the file, then restart the sidecars so that they write it again"
+    let advice = "run 'keelson store down', then start the store and the sidecars again"
     return try CommandError.withContext("cannot read \(file)", advice: advice) {
       try ClusterPlan(decoding: Files.read(file))
     }
@@ -100,13 +100,38 @@ struct SidecarPlan {
     where try becomesCluster || processes.process(name) == nil {
       try Files.removeTree(directory.pidFile(of: name))
     }
-    guard var plan = try readPlan() else { return }
+    guard var plan = planToTearDown() else { return try Files.removeTree(file) }
     plan.members = []
     if !plan.nodes.isEmpty {
       let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
     }
-    try Files.remove(file)
+    try Files.removeTree(file)
+  }
+
+  /// Returns the saved plan, completed from the PID files, the node directories and the kernel,
+  /// because `sidecars.json` may have been damaged or deleted. Nil if no sidecar left anything.
+  private func planToTearDown() -> ClusterPlan? {
+    guard store.isStoreOnly else { return nil }
+    let saved = try? readPlan()
+    var plan = saved ?? initialPlan
+    let pidFiles = ((try? Files.list(directory.run)) ?? []).compactMap { $0.removingSuffix(".pid") }
+    // The proxy and the DNS server are named after the first node.
+    let served = pidFiles.compactMap { $0.removingSuffix("-proxy") ?? $0.removingSuffix("-dns") }
+    let started = ((try? Files.list(directory.path + "/nodes")) ?? []).filter {
+      pidFiles.contains($0)
+    }
+    plan.nodes = saved?.nodes ?? []
+    for node in served + started where !plan.nodes.contains(node) { plan.nodes.append(node) }
+    if saved == nil {
+      // This mount exists as long as the network does.
+      plan.network.isOn = Mounts.isMountPoint(directory.hostNamespace)
+      guard plan.network.isOn || !plan.nodes.isEmpty || pidFiles.contains(plan.apiServers[0].name)
+      else { return nil }
+      if plan.nodes.isEmpty { plan.nodes = [ClusterPlan.nodeName(0)] }
+    }
+    plan.network.hostNodeCount = max(1, plan.nodes.count)
+    return plan
   }
 }

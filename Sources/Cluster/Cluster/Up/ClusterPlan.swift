@@ -23,9 +23,6 @@ public struct ClusterPlan: Hashable, Sendable {
   var apiServerFlags: [String] = []
   /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
   var storeQuotaBytes: Int64 = 0
-  /// Whether the directory contained other files before the first `up`, in which case a purge
-  /// deletes only the cluster's files.
-  var sharesDirectory = false
   /// Whether one CA serves all trust domains (`--pki=simple`).
   var hasSingleCA = false
   /// Whether the first node's agent runs the API servers, controller managers and schedulers as
@@ -159,7 +156,8 @@ public struct ClusterPlan: Hashable, Sendable {
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
     if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
-    object["sharesFolder"] = .bool(sharesDirectory)
+    // After a rollback, this keeps a purge from deleting every file in the directory.
+    object["sharesFolder"] = true
     object["membership"] = membership?.json
     return Bytes(JSONValue.object(object).text(.indented) + "\n")
   }
@@ -191,7 +189,6 @@ public struct ClusterPlan: Hashable, Sendable {
     apiServers = try Self.decodeList("apiServers", in: value, ClusterAPIServer.decode)
     nodes = try Self.decodeList("nodes", in: value) { $0.string }
     membership = try Self.decodeField("membership", in: value, HostMembership.init)
-    sharesDirectory = value["sharesFolder"]?.bool == true
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count

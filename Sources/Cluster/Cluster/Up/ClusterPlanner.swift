@@ -152,7 +152,6 @@ struct ClusterPlanner {
           name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
     }
     plan.reduceToStoreOnly()
-    plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty
     return plan
   }
 

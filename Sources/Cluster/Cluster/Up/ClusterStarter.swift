@@ -266,6 +266,7 @@ struct ClusterStarter {
         "required programs not found: \(missing.map(\.0).joined(separator: ", "))",
         advice: "run 'apt-get install -y \(missing.map(\.1).joined(separator: " "))'")
     }
+    try directory.requireNoConflictingFiles(isRestoring: isRestoring)
     let space = try CommandError.withContext(
       "cannot use the cluster directory \(directory.path)",
       advice: "use --dir to choose a writable directory"

@@ -23,16 +23,12 @@ struct ClusterStopper {
   /// Stops everything except the store, so that a leaving host's member can vote for its removal.
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(directory: directory)
-    let sidecars = SidecarPlan(store: plan, directory: directory)
-    // Read the sidecar plan first, so that a corrupt file causes an error before anything is
-    // stopped.
-    _ = try sidecars.readPlan()
     if let supervisor = try processes.supervisor() {
       _ = try processes.terminate([supervisor], grace: .seconds(5))
       steps.printStep("supervisor", "stopped")
     }
     guard plan.isStoreOnly else { return try stopProcesses() }
-    try sidecars.tearDown(steps: steps)
+    try SidecarPlan(store: plan, directory: directory).tearDown(steps: steps)
   }
 
   /// Stops the pods and every process except the supervisor and the members.
@@ -123,61 +119,5 @@ struct ClusterStopper {
     let killed = try processes.terminate(targets, grace: grace)
     steps.printStep(
       label, "\(targets.count) stopped" + (killed == 0 ? "" : ", \(killed) with SIGKILL"))
-  }
-
-  /// Removes the cluster's directory. A mount within it is detached and keeps its files. With
-  /// `keepsData`, volumes and add-on data stay at their paths, which PersistentVolumes refer to.
-  func purge(namedAs pathArgument: String, keepsData: Bool = false) throws {
-    let data = try directory.dataDirectories()
-    // Remove a trailing slash, which would cause a symbolic link to be followed.
-    let pathArgument =
-      pathArgument.count > 1 && pathArgument.hasSuffix(bytes: "/")
-      ? String(pathArgument.dropLast()) : pathArgument
-    // Keep a mount point or symbolic link, because the user created it and the next `up` needs it.
-    let isMountOrLink =
-      try Mounts.isMountPoint(directory.path)
-      || Files.status(pathArgument, followLinks: false).kind == .link
-    var retained = Set(plan.sharesDirectory ? try directory.nonClusterPaths() : [])
-    if directory.confirmKeepingBackups(isForced: keepsData || plan.sharesDirectory, steps: steps) {
-      retained.insert(directory.backups)
-    }
-    // Also list the directory, because the plan lacks nodes whose agents were started manually.
-    for node in Set(plan.nodes + ((try? Files.list(directory.path + "/nodes")) ?? [])) {
-      do throws(HostOperationError) {
-        try NodeDirectory(directory.nodePath(node)).removeContainerLogs()
-      } catch {
-        printError("Warning: \(error.message)")
-      }
-    }
-    // Delete `cluster.json` last, so that an interrupted purge can be repeated.
-    let paths = try Files.list(directory.path).map { "\(directory.path)/\($0)" }
-      .filter { $0 != directory.clusterFile && !retained.contains($0) }
-    for path in paths + [directory.clusterFile] {
-      try CommandError.withContext("cannot remove \(path)") {
-        try Self.remove(path, except: keepsData ? data : [])
-      }
-    }
-    for dataDirectory in data {
-      steps.printStep(keepsData ? "data kept" : "data deleted", dataDirectory)
-    }
-    if keepsData, !data.isEmpty { return }
-    guard retained.isEmpty else {
-      return steps.printStep(
-        "purge", "removed the cluster's files from \(directory.path); other files were kept")
-    }
-    if isMountOrLink { return steps.printStep("purge", "\(directory.path) emptied") }
-    try Files.removeDirectory(directory.path)
-    steps.printStep("purge", "\(directory.path) removed")
-  }
-
-  private static func remove(_ path: String, except retained: [String]) throws(Errno) {
-    if retained.contains(exactly: path) { return }
-    guard retained.contains(where: { $0.hasPrefix(bytes: path + "/") }) else {
-      return try Mounts.removeTree(path)
-    }
-    // A link or a mount may lead to files that do not belong to the cluster.
-    if Mounts.isMountPoint(path) { return }
-    if try Files.status(path, followLinks: false).kind == .link { return }
-    for name in try Files.list(path) { try remove("\(path)/\(name)", except: retained) }
   }
 }

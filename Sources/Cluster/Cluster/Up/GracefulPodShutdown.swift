@@ -6,8 +6,9 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// Stops the pods at the start of `keelson down`. While all components still run, the node agents
-/// remove their pods from the Services, run their hooks and stop their containers.
+/// Stops the pods at the start of `keelson down` and `keelson reset`. While all components still
+/// run, the node agents remove their pods from the Services, run their hooks and stop their
+/// containers.
 struct GracefulPodShutdown {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -68,5 +69,23 @@ struct GracefulPodShutdown {
     try await wait(for: [.stopped, .reported], within: request.timeMax, "timed out")
     // Ignore a timeout, because the store may have no quorum.
     try? await wait(for: [.reported], within: .seconds(request.drains ? 2 : 1), "")
+  }
+}
+
+extension FlagSet {
+  mutating func declareGracePeriodForPods(noHooksWith condition: String = "0s") {
+    declare(
+      "grace-period", .duration, default: GracefulPodShutdown.gracePeriodDefault,
+      help: "maximum termination grace period for pods; with \(condition), they get no preStop "
+        + "hook and at most 10s")
+  }
+}
+
+extension FlagValues {
+  func gracePeriodForPods() throws -> Duration {
+    guard duration("grace-period") >= .zero else {
+      throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
+    }
+    return duration("grace-period")
   }
 }

@@ -39,17 +39,17 @@ extension Command {
     "down", summary: "Stop a store started by 'store up'; its data is kept by default."
   ) {
     var flags = FlagSet.forClusterCommand("keelson store down")
-    flags.declare(
-      "purge", .boolean,
-      help: "also delete the cluster directory, including the data and certificates")
+    ClusterPurge.declareFlags(
+      in: &flags,
+      purgeHelp: "also delete the store's data and certificates, and the volumes of sidecars")
     return flags
-  } runAsync: { values, _ in
+  } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     guard let plan = try ClusterPlan.read(directory) else {
       throw CommandError(
         "no store in \(directory.path)", advice: "create one with 'keelson store up'")
     }
-    let purges = values.boolean("purge")
+    let purges = try ClusterPurge.isRequested(by: values)
     guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
       throw CommandError(
         "the store in \(directory.path) is part of a cluster, so it cannot be "
@@ -61,9 +61,11 @@ extension Command {
             : "to stop the whole cluster, run 'keelson down'; "
               + "to start only the store afterward, run 'keelson store up'")
     }
+    let purge =
+      purges ? try await ClusterPurge(plan, in: directory, values: values, loop: loop) : nil
     let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
     try stop.run()
-    if purges { try stop.purge(namedAs: clusterPath(values)) }
+    try purge?.run(steps: stop.steps)
     return 0
   }
 }

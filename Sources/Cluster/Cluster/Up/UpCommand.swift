@@ -106,32 +106,27 @@ extension Command {
     "down", aliases: ["stop"], summary: "Stop the cluster; keep its data unless --purge is given."
   ) {
     var flags = FlagSet.forClusterCommand("keelson down")
-    flags.declare(
-      "purge", .boolean,
-      help: "also delete the cluster directory, including the store's data, keys and volumes")
-    flags.declare(
-      "grace-period", .duration, default: GracefulPodShutdown.gracePeriodDefault,
-      help: "maximum termination grace period for pods; with 0s or --purge, they get no preStop "
-        + "hook and at most 10s")
+    ClusterPurge.declareFlags(
+      in: &flags,
+      purgeHelp: "also delete the cluster, with its store data, keys and volumes; backups are kept")
+    flags.declareGracePeriodForPods(noHooksWith: "0s or --purge")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    if values.boolean("purge"), plan.membership != nil {
+    let purges = try ClusterPurge.isRequested(by: values)
+    if purges, plan.membership != nil {
       throw CommandError(
         "cannot use --purge on a host that is part of a multi-host cluster",
         advice: "run 'keelson reset' to remove this host from the cluster")
     }
-    guard values.duration("grace-period") >= .zero else {
-      throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
-    }
+    let gracePeriod = try values.gracePeriodForPods()
+    let purge =
+      purges ? try await ClusterPurge(plan, in: directory, values: values, loop: loop) : nil
     let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
-    if !values.boolean("purge") {
-      try await GracefulPodShutdown(plan: plan, directory: directory, loop: loop)
-        .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
-    }
+    try await GracefulPodShutdown(plan: plan, directory: directory, loop: loop)
+      .run(gracePeriod: purges ? .zero : gracePeriod, steps: stop.steps)
     try stop.run()
-    guard values.boolean("purge") else { return 0 }
-    try stop.purge(namedAs: clusterPath(values))
-    directory.setClusterCreatedMarker(false)
+    try purge?.run(steps: stop.steps)
+    if purges { directory.setClusterCreatedMarker(false) }
     return 0
   }
 }

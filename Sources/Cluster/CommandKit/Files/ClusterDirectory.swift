@@ -19,6 +19,8 @@ import NodeAgent
 ///     run/                     processes.json, PID files, and the nodes' network namespaces
 ///     previous/                the program and the command lines before the last upgrade
 ///     logs/<process>.log
+///
+/// A purge deletes only the paths that `ClusterLayout` knows, so add new files there too.
 public struct ClusterDirectory: Hashable, Sendable {
   public let path: String
 
@@ -97,35 +99,6 @@ public struct ClusterDirectory: Hashable, Sendable {
   public func privateKeyFile(_ name: String) -> String { "\(pki)/\(name).key" }
 
   public func publicKeyFile(_ name: String) -> String { "\(pki)/\(name).pub" }
-
-  /// Returns the entries of the directory that do not belong to a cluster, including `lost+found`.
-  public func nonClusterPaths() throws(Errno) -> [String] {
-    let clusterPaths = [
-      clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
-      serversFile, resetMarker, previous, addOns, history, logs, run, path + "/store",
-      path + "/nodes",
-    ]
-    return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
-      !clusterPaths.contains { entry == $0 || entry == $0 + ".new" }
-    }
-  }
-
-  /// Lists the non-empty directories that hold the nodes' volumes and the add-ons' data.
-  public func dataDirectories() throws(Errno) -> [String] {
-    var found: [String] = []
-    for (parent, name) in [(path + "/nodes", "volumes"), (addOns, "data")]
-    where Files.exists(parent) {
-      for owner in try Files.list(parent).sorted() {
-        let directory = "\(parent)/\(owner)/\(name)"
-        // Ignore `.deleted`, because deleted volumes cannot be recovered without their cluster.
-        if Files.exists(directory), try Files.list(directory).contains(where: { $0 != ".deleted" })
-        {
-          found.append(directory)
-        }
-      }
-    }
-    return found
-  }
 
   /// Runs `body` under the lock for certificates and the other files that are derived from the
   /// plan.

@@ -8,7 +8,8 @@ enum CommandExamples {
         "up --nodes 2 --ingress all": "with two nodes and an Ingress controller",
       ],
       "down": [
-        "down": "stop the cluster and keep its data", "down --purge": "also delete all data",
+        "down": "stop the cluster and keep its data",
+        "down --purge": "also delete the data, except backups",
       ],
       "init": [
         "init": "on the first host; prints the join commands",

@@ -56,7 +56,8 @@ struct BackupFileRestorer {
   /// to another cluster.
   private func moveKeysAside() throws {
     let names = try Files.list(directory.pki).filter {
-      "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberDataDirectory.previousPrefix)
+      !ClusterLayout.backupKeys.contains("pki/" + $0)
+        && !$0.hasPrefix(bytes: MemberDataDirectory.previousPrefix)
     }
     if let previous = try MemberDataDirectory.moveAside(names, in: directory.pki) {
       steps.printStep("previous keys", previous)

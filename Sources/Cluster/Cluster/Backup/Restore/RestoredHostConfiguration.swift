@@ -26,7 +26,6 @@ struct RestoredHostConfiguration {
     guard (plan.membership == nil) == (source.membership == nil) else {
       throw RestoreRejection.otherKind(isMultiHost: plan.membership != nil)
     }
-    if existing == nil { plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty }
     guard let membership = plan.membership else {
       let hostFlags = ["name", "address", "roles", "api-address", "overlay"]
       if let flag = hostFlags.first(where: values.isGiven) {

@@ -56,21 +56,8 @@ struct BackupDirectory {
 }
 
 extension ClusterDirectory {
-  /// The default directory for automatic backups. A purge keeps it if it is older than the cluster.
+  /// The default directory for automatic backups.
   var backups: String { path + "/backups" }
-
-  /// Returns whether a purge keeps the backups, and prints the result. `isForced` always keeps
-  /// them. Otherwise, an interactive user is prompted.
-  func confirmKeepingBackups(isForced: Bool, steps: StepPrinter) -> Bool {
-    guard let names = try? Files.list(backups), !names.isEmpty else { return false }
-    var keepsBackups = isForced
-    if !keepsBackups, StandardStream.input.isTerminal, StandardStream.output.isTerminal {
-      printOutput("Also delete the backups in \(backups)? [y/N] ", terminator: "")
-      keepsBackups = !["y", "yes"].contains(readLine()?.lowercased())
-    }
-    steps.printStep(keepsBackups ? "backups kept" : "backups deleted", backups)
-    return keepsBackups
-  }
 }
 
 extension ClusterPlan {

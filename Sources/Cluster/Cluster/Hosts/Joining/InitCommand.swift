@@ -76,13 +76,12 @@ private func createCluster(_ values: FlagValues, _ start: ClusterStarter) async 
   -> ClusterPlan
 {
   let directory = start.directory
-  var plan = try initialPlan(values)
+  let plan = try initialPlan(values)
   try start.runPreflightChecks()
   let lock = try start.acquireLock()
   let steps = try withCommandErrors(try HostSetupPlan(directory).initSteps)
   try HostPreflight(plan: plan, directory: directory).run(towards: nil)
   try await plan.requireUnusedAPIAddress(loop: start.loop)
-  plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty
   for step in steps {
     switch step {
     case .deleteJoinFiles:

@@ -118,7 +118,6 @@ private struct JoinOperation {
     }
     var plan = try makePlan(offer, for: host)
     plan.membership?.servers = HostList(response["servers"]) ?? HostList()
-    plan.sharesDirectory = try !directory.nonClusterPaths().isEmpty
     return plan
   }
 
@@ -143,14 +142,5 @@ private struct JoinOperation {
     plan.setMembership(membership)
     if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }
     return plan
-  }
-}
-
-extension ClusterDirectory {
-  /// Deletes the keys and certificates, except for the store encryption key that the user provides.
-  func deleteKeys() throws {
-    for name in try Files.list(pki) where "pki/" + name != BackupFileRestorer.encryptionKey {
-      try Files.removeTree("\(pki)/\(name)")
-    }
   }
 }
