@@ -37,7 +37,7 @@ class AddOnCase(lab.Case):
         self.before = self.traces()
 
     def tearDown(self):
-        self.assertIn("completely removed", self.addon("disable", "--purge").stdout)
+        self.assertIn("completely removed", self.addon("disable", "--purge", "--yes").stdout)
         lab.until(lambda: not self.difference(), lambda: f"no difference: {self.difference()}", 20)
 
     def difference(self):
@@ -97,7 +97,10 @@ class Bundles(AddOnCase):
         self.interrupt(["disable"], when=lambda: self.record()["state"] != "enabled")
         self.assertIn("use --purge to delete it", self.addon("disable").stdout)
         self.assertTrue(self.exists(f"{NAMESPACE}/persistentvolumeclaims/registry"))
-        self.assertIn("still contains the ConfigMap users", self.addon("disable", "--purge").stdout)
+        self.assertIn("PVC keelson-registry/registry", self.refusal("disable", "--purge"))
+        volume = self.cluster.call("GET", f"{NAMESPACE}/persistentvolumeclaims/registry")["spec"]["volumeName"]
+        self.assertIn("still contains the ConfigMap users", self.addon("disable", "--purge", "--yes").stdout)
+        self.assertEqual(lab.run("find", *map(str, Path(self.cluster.folder).glob("nodes/*/volumes")), "-name", volume).stdout, "")
         self.cluster.call("DELETE", f"{NAMESPACE}/configmaps/users")
 
     def pretend_older_version(self, labels_by_name):

@@ -27,7 +27,7 @@ class Tools(page_rig.BrowserCase):
         cls.wait("box")
         for name in "monitoring", "rollouts":
             cls.cluster.keelson("addon", "enable", name)
-            cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", name, "--purge")
+            cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", name, "--purge", "--yes")
 
     def type(self, text):
         self.page.call("Input.insertText", text=text)

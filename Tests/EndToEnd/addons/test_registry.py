@@ -46,7 +46,7 @@ class RegistryCase(lab.Case):
     def setUpClass(cls):
         super().setUpClass()
         lab.need("skopeo", "skopeo")
-        cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "registry", "--purge")
+        cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "registry", "--purge", "--yes")
         cls.cluster.keelson("addon", "enable", "registry", "--set=size=1Gi", *cls.settings)
         cls.folder = f"{cls.cluster.folder}/addons/registry"
         claim = cls.cluster.call(

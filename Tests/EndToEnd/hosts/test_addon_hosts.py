@@ -23,4 +23,4 @@ class Registry(machines.Case):
 
         self.assertRegex(second.run("keelson addon list"), "registry .* enabled +healthy")
         self.assertIn("is installed on the host c1", second.fails("keelson addon disable registry"))
-        self.assertIn("completely removed", first.run("keelson addon disable registry --purge"))
+        self.assertIn("completely removed", first.run("keelson addon disable registry --purge --yes"))

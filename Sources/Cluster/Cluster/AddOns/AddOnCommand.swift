@@ -57,9 +57,16 @@ extension Command {
   ) {
     var flags = addOnFlags("disable")
     flags.declare("purge", .boolean, help: "also delete the add-on's data")
+    flags.declareConfirmationFlag()
     return flags
   } run: { flags, arguments in
-    changeAddOn(flags, arguments) { try await $0.disable(purges: $1.boolean("purge")) }
+    changeAddOn(flags, arguments) { installer, values in
+      let purges = values.boolean("purge")
+      if purges {
+        try values.confirmDestruction(of: await installer.objects.boundClaims(), by: "the purge")
+      }
+      try await installer.disable(purges: purges)
+    }
   }
 
   private static func addOnFlags(_ verb: String) -> FlagSet {

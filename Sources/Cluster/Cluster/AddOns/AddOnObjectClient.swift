@@ -6,6 +6,7 @@ import JSON
 public import KubeClient
 public import KubeClientCore
 import Linux
+import Reconcilers
 
 /// Reads, writes and removes the `AddOnRecord` and the objects of one add-on, through the API.
 struct AddOnObjectClient {
@@ -65,6 +66,19 @@ struct AddOnObjectClient {
     for write in cleanup.writes(cache) { _ = try await api.perform(write) }
   }
 
+  /// Describes the add-on's PVCs that have a volume.
+  func boundClaims() async throws -> [String] {
+    var claims: [String] = []
+    for address in try await readRecord()?.objects ?? []
+    where address.kind == "PersistentVolumeClaim" {
+      guard let claim = try await api.get(address.path), claim.belongs(to: addOn),
+        let volume = claim["spec"]?["volumeName"]?.string
+      else { continue }
+      claims.append("PVC \(address.namespace ?? "")/\(address.name) in the volume \(volume)")
+    }
+    return claims
+  }
+
   /// Deletes the objects that belong to the add-on, in reverse order, and returns those that must
   /// be retained. PVCs are deleted only by a purge.
   func deleteObjects(_ addresses: [APIObjectReference], purges: Bool) async throws
@@ -103,16 +117,24 @@ struct AddOnObjectClient {
   }
 
   /// Deletes the object and waits until it is removed, along with its dependents and, for a PVC,
-  /// its volume.
+  /// its volume and the data.
   private func delete(_ object: JSONValue, at address: APIObjectReference) async throws {
     let ownsPods = object["spec"]?["template"] != nil
+    var volume = object["spec"]?["volumeName"]?.string.map {
+      APIObjectReference("v1", "PersistentVolume", name: $0)
+    }
+    if let path = volume?.path,
+      try await api.get(path)?["spec"]?["persistentVolumeReclaimPolicy"] == "Delete"
+    {
+      var annotations = JSONObject()
+      annotations[LocalProvisioner.skipRecoveryAnnotation] = "true"
+      try await api.patch(path, merging: ["metadata": ["annotations": .object(annotations)]])
+    } else {
+      volume = nil
+    }
     try await api.delete(address.path + (ownsPods ? "?propagationPolicy=Foreground" : ""))
     try await waitForDeletion(of: address)
-    guard let name = object["spec"]?["volumeName"]?.string else { return }
-    let volume = APIObjectReference("v1", "PersistentVolume", name: name)
-    if try await api.get(volume.path)?["spec"]?["persistentVolumeReclaimPolicy"] == "Delete" {
-      try await waitForDeletion(of: volume)
-    }
+    if let volume { try await waitForDeletion(of: volume) }
   }
 
   private func waitForDeletion(of address: APIObjectReference) async throws {

@@ -22,6 +22,8 @@ public struct LocalProvisioner: Reconciler {
   /// The provisioner name in StorageClasses.
   public static let identity = DefaultStorageClass.builtInProvisioner
   static let nodeAnnotation = "keelson.dev/node"
+  /// If "true" on a PersistentVolume, its deletion frees the space at once, and cannot be undone.
+  public static let skipRecoveryAnnotation = "keelson.dev/skip-recovery"
   /// Retains a PersistentVolume until its reclaim policy has been applied.
   static let finalizer = "keelson.dev/local-volume"
 

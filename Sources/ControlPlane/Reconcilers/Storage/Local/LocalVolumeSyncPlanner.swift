@@ -30,7 +30,8 @@ struct LocalVolumeSyncPlanner {
       volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
     {
       let owner = volume.meta.annotations[VolumeRecoveryConstants.ownerAnnotation]
-      let desired = volume.claimKey.map {
+      let isFinal = volume.meta.annotations[LocalProvisioner.skipRecoveryAnnotation] == "true"
+      let desired = (isFinal ? nil : volume.claimKey).map {
         DesiredVolumeState.softDelete(
           claim: VolumeRecoveryConstants.identifier(ofClaim: $0, owner: owner))
       }
