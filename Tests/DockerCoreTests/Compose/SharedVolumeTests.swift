@@ -162,3 +162,27 @@ private struct StorageModel {
     }
   }
 }
+
+@Suite struct `Unrecoverable volumes` {
+  @Test(arguments: ["keelson.dev/local", "csi.example.com", nil], ["Delete", "Retain", nil])
+  func `only another provisioner deletes data at once`(provisioner: String?, policy: String?) {
+    let name = provisioner.map(JSONValue.string) ?? .null
+    let claim: JSONValue = [
+      "metadata": [
+        "name": "v", "namespace": "a", "uid": "1",
+        "annotations": ["volume.kubernetes.io/storage-provisioner": name],
+      ],
+      "spec": ["volumeName": "pv"], "status": ["phase": "Bound"],
+    ]
+    // Without a policy, the user cannot read the volume.
+    let volume: JSONValue? = policy.map {
+      [
+        "metadata": ["name": "pv", "annotations": ["pv.kubernetes.io/provisioned-by": name]],
+        "spec": ["claimRef": ["uid": "1"], "persistentVolumeReclaimPolicy": .string($0)],
+      ]
+    }
+    let lost = VolumeCatalog(volumes: volume.map { [$0] } ?? [], claims: [claim])
+      .unrecoverableClaims(among: [VolumeCatalog.claimReference("a", "v")])
+    #expect(lost == (provisioner == "csi.example.com" && policy != "Retain" ? ["PVC a/v"] : []))
+  }
+}

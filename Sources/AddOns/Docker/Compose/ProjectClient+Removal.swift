@@ -47,6 +47,9 @@ extension ProjectClient {
   }
 
   private func execute(_ plan: ComposeDownPlan) async throws {
+    if plan.removals.contains(where: { $0.kind == "PersistentVolumeClaim" }) {
+      try confirmDestruction(await volumeCatalog().unrecoverableClaims(among: plan.removals))
+    }
     let removed = try await workloads().filter { plan.removals.contains($0.objectReference) }
     // Stop services in reverse dependency order, so that an application shuts down before its
     // database.

@@ -183,6 +183,7 @@ extension ProjectClient {
       guard let user = try await owner.inventory().users(ofClaim: claim).first else { continue }
       throw ComposeFinding(at: volume, "the volume is in use by \(user)")
     }
+    try confirmDestruction(catalog.unrecoverableClaims(among: found.claims))
     for write in catalog.releasePlan(for: found).writes { try await client.perform(write) }
     try await remove(found.claims)
     return true

@@ -22,6 +22,8 @@ public struct ProjectClient: Sendable {
   public var hookLog: (@Sendable (String) -> Void)?
   /// Runs a command in the pod at an API path, and returns its exit code and the end of its output.
   public var runCommand: (@Sendable ([String], _ pod: String) async throws -> (Int32, String))?
+  /// Receives the claims whose data a removal would destroy, and throws to prevent the removal.
+  public var confirmDestruction: @Sendable ([String]) throws -> Void = { _ in }
   let report: @Sendable (String) -> Void
 
   /// `report` receives progress messages and warnings.

@@ -77,6 +77,7 @@ extension Command {
     flags.declare("force", letter: "f", .boolean, help: "do not ask for confirmation")
     flags.declare("stop", letter: "s", .boolean, help: "also remove running services")
     flags.declare("volumes", letter: "v", .boolean, help: "also delete their anonymous volumes")
+    flags.declareConfirmationFlag()
   } run: {
     try await $0.removeStoppedContainers()
   }

@@ -58,6 +58,7 @@ extension Command {
     "wait", "Wait until containers exit, and return the last exit code.", operands: "SERVICE..."
   ) {
     $0.declare("down-project", .boolean, help: "then remove all containers of the project")
+    $0.declareConfirmationFlag()
   } run: {
     try await $0.waitForExits()
   }

@@ -48,6 +48,7 @@ extension Command {
       "remove-orphans", .boolean,
       help: "also remove services that are not defined in the Compose file")
     flags.declare("rmi", .text, help: "\"local\" or \"all\": also delete the project's builds")
+    flags.declareConfirmationFlag()
     flags.declareGracePeriod()
   } run: {
     try await $0.down()

@@ -87,6 +87,7 @@ struct ComposeInvocation: Sendable {
       try makeAPIClient(), name: KubernetesNames.dnsLabel(name)
     ) { printError($0) }
     access.buildLog = { try? StandardStream.error.write(Bytes($0 + "\n")) }
+    access.confirmDestruction = { try values.confirmDestruction(of: $0, by: "this command") }
     access.runCommand = { [client = access.client] in
       try await RemoteCommand.result(of: $0, in: $1, by: client)
     }

@@ -52,9 +52,14 @@ extension Command {
     "volume rm NAME...", "Delete volumes that no container uses."
   ) { flags in
     flags.declare("force", letter: "f", .boolean, help: "do not fail if a volume does not exist")
+    flags.declareConfirmationFlag()
   } run: { call in
-    try await call.forEachContinuingOnError(call.operands) { name in
-      guard try await call.volumeClient.removeVolume(named: name) || call.values.boolean("force")
+    var client = call.volumeClient
+    client.confirmDestruction = { [values = call.values] in
+      try values.confirmDestruction(of: $0, by: "this command")
+    }
+    try await call.forEachContinuingOnError(call.operands) { [client] name in
+      guard try await client.removeVolume(named: name) || call.values.boolean("force")
       else { throw CommandError("no such volume: \(name)") }
       printOutput(name)
     }

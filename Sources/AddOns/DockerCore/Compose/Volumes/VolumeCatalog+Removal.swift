@@ -35,6 +35,26 @@ extension VolumeCatalog {
     return plan
   }
 
+  /// Describes the claims whose data is lost when they are deleted. A node keeps a deleted local
+  /// volume for recovery, but other provisioners delete theirs at once.
+  public func unrecoverableClaims(among removed: [APIObjectReference]) -> [String] {
+    removed.filter { reference in
+      guard let claim = claims[reference], claim.at("status", "phase") == "Bound" else {
+        return false
+      }
+      // A user who cannot read PersistentVolumes does not know the reclaim policy.
+      let source = source(of: claim)
+      let policy = source.map {
+        CoreV1.PersistentVolume(value: $0).spec.persistentVolumeReclaimPolicy
+      }
+      let provisioner =
+        source?.annotation("pv.kubernetes.io/provisioned-by")
+        ?? claim.annotation("volume.kubernetes.io/storage-provisioner")
+      return ![nil, "keelson.dev/local"].contains(provisioner)
+        && (source?.annotation(ComposeMetadata.reclaimPolicy) ?? policy) != "Retain"
+    }.map { "PVC \($0.namespace ?? "")/\($0.name)" }
+  }
+
   /// Plans the deletion of a volume together with all its claims.
   public func releasePlan(for volume: DockerVolume) -> VolumeReleasePlan {
     let own = volume.source.map(deletionWrites) ?? []
