@@ -144,6 +144,12 @@ extension ClientPort {
     var newIdentity = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
+    // The port for nodes ignores a certificate's organizations, so the CN selects the lesser role.
+    if newIdentity.organizations == [CertificateRoles.node],
+      certificate.commonName.hasPrefix(bytes: CertificateRoles.dnsNamePrefix)
+    {
+      newIdentity.organizations = [CertificateRoles.dns]
+    }
     // A certificate that matches the store's internal identity is treated as a user, so that it
     // cannot impersonate that identity, which needs no user.
     if usesCommonNameAsUser(newIdentity) || newIdentity == .store {

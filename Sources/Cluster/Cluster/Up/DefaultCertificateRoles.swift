@@ -9,7 +9,7 @@ import Registry
 /// client's certificate. The `roles` manual page lists them.
 enum DefaultCertificateRoles {
   static var document: Bytes {
-    let roles: JSONValue = ["roles": [node, controllerManager, scheduler, apiServer]]
+    let roles: JSONValue = ["roles": [node, controllerManager, scheduler, apiServer, dns]]
     return Bytes(roles.text(.indented) + "\n")
   }
 
@@ -24,6 +24,9 @@ enum DefaultCertificateRoles {
       prefixPermission("/cluster/", .read), ["grants": "/nodes/{cn}/grants", "access": "read"],
       prefixPermission("/registry/csidrivers/", .read),
     ])
+
+  /// A DNS server receives packets from every pod, so it may read only the network's records.
+  private static let dns = role("dns", [prefixPermission("/network/", .read)])
 
   /// The controller manager writes the nodes' desired state, the network data and every kind, even
   /// future ones, because namespace deletion and garbage collection delete objects of any kind.

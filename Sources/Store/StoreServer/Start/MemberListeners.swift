@@ -11,7 +11,7 @@ final class MemberListeners {
   /// The inodes of the socket files that this process has created, by path.
   private var socketFiles: [String: UInt64] = [:]
 
-  /// Every client of `--listen-node-urls` has this certificate role, and no other.
+  /// Every client of `--listen-node-urls` has this certificate role, or the lesser role `dns`.
   private static let nodeRole = "node"
 
   init(_ configuration: StoreConfiguration) {

@@ -33,7 +33,9 @@ extension StoreMember {
   mutating func chargeNodeQuota(
     _ identity: ClientIdentity, for kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) -> EtcdStatus? {
-    guard keySpace.hasRole(identity, among: [CertificateRoles.node]) else { return nil }
+    guard keySpace.hasRole(identity, among: [CertificateRoles.node, CertificateRoles.dns]) else {
+      return nil
+    }
     let name = identity.commonName
     var account = nodeQuotas.accounts.removeValue(forKey: name) ?? NodeQuotas.NodeQuotaUsage()
     if nodeQuotas.accounts.count >= NodeQuotas.accountsMax { nodeQuotas.accounts = [:] }
