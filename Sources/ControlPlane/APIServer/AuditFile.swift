@@ -18,8 +18,12 @@ public struct AuditFile: Sendable {
     self.path = path
     self.rotation = rotation
     guard path != Self.standardOutput else { return }
-    try Files.makeDirectories(directory)
-    try open().close()
+    do throws(Errno) {
+      try open().close()
+    } catch {
+      // A full disk must not prevent the start. `append` fails until there is space.
+      guard error == .noSpace || error == .quotaExceeded else { throw error }
+    }
   }
 
   private var directory: String { Files.directory(of: path) }
@@ -58,7 +62,8 @@ public struct AuditFile: Sendable {
   }
 
   private func open() throws(Errno) -> FileDescriptor {
-    try Files.open(path, [.write, .create, .append])
+    if !Files.exists(directory) { try Files.makeDirectories(directory) }
+    return try Files.open(path, [.write, .create, .append])
   }
 
   /// Opens the file, and first rotates it if access is denied. logrotate may have created a new

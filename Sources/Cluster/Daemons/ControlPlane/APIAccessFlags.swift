@@ -26,9 +26,11 @@ public struct APIAccessFlags {
     declareOIDC(in: &flags)
     flags.declare(
       "audit-policy-file", .text,
-      help: "file with the audit Policy, which defines the requests to log")
+      help: "file with the audit Policy, which defines the requests to log (default: the "
+        + "metadata of all requests except routine ones)")
     flags.declare(
-      "audit-log-path", .text, help: "path of the audit log file; - means standard output")
+      "audit-log-path", .text,
+      help: "path of the audit log file; - means standard output, and an empty value means no log")
     flags.declare(
       "audit-log-maxsize", .integer, default: "100",
       help: "size in MiB at which the audit log file is rotated")
@@ -94,10 +96,11 @@ public struct APIAccessFlags {
 
   private func auditPolicy() throws(InvalidFlagError) -> AuditPolicy? {
     let path = values.text("audit-policy-file")
-    guard path.isEmpty == values.text("audit-log-path").isEmpty else {
-      throw InvalidFlagError("--audit-policy-file and --audit-log-path must be set together")
+    guard path.isEmpty || values.isGiven("audit-log-path") else {
+      throw InvalidFlagError("--audit-policy-file requires --audit-log-path")
     }
-    guard let text = try readFile("audit-policy-file") else { return nil }
+    guard values.nonEmptyText("audit-log-path") != nil else { return nil }
+    let text = try readFile("audit-policy-file") ?? DefaultAuditPolicy.document
     return try InvalidFlagError.withContext("--audit-policy-file: \(path)") {
       try AuditPolicy(parsing: text)
     }
