@@ -44,7 +44,7 @@ import Testing
 
   @Test func `a certificate is valid only in its trust domain`() throws {
     let domains = [
-      "peer-ca": ["members/s1-peer"], "node-ca": ["members/s1-nodes", "nodes/n1"],
+      "peer-ca": ["members/s1-peer"], "node-ca": ["members/s1-nodes", "nodes/n1", "dns/n1"],
       "client-ca": ["members/s1-server", "clients/root", "clients/apiserver-1"],
       "api-ca": ["api/kubernetes-admin", "api/n1"], "agent-ca": ["agents/n1"],
     ]
@@ -205,7 +205,8 @@ import Testing
 
   @Test func `a worker host gets only the certificates of its node and host agent`() {
     let specs = LeafCertificateSpec.all(of: .of(.sample(2, .node), servers: []), in: directory)
-    #expect(Set(specs.map(\.name)) == ["nodes/h2", "api/h2", "agents/h2", "hosts/client"])
+    #expect(
+      Set(specs.map(\.name)) == ["nodes/h2", "dns/h2", "api/h2", "agents/h2", "hosts/client"])
   }
 
   @Test func `an API server's certificate has the virtual IP and the additional names`() throws {

@@ -50,7 +50,7 @@ def start(issuer):
         "oidc-username-prefix": "id:", "oidc-groups-claim": "groups", "oidc-groups-prefix": "id:",
         "enable-bootstrap-token-auth": "true", "audit-policy-file": f"{SCRATCH}/policy.yaml",
         "audit-log-path": f"{SCRATCH}/log/audit.log", "audit-log-maxsize": 1}
-    for wrong, words in [("secure-port=1", "is managed by keelson up"), ("audit-log-path=-", "must be set together")]:
+    for wrong, words in [("secure-port=1", "is managed by keelson up"), ("audit-log-maxsize=-1", "0 to 1000000")]:
         refused = keelson("up", f"--apiserver-flag={wrong}")
         assert refused.returncode == 2 and words in refused.stderr, refused
     shape = ["--runtime=process", "--members=1", "--nodes=0", "--api-servers=2"]

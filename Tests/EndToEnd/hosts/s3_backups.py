@@ -147,7 +147,7 @@ class Storage(ProxiedCase):
         lab.until(lambda: "lastFailure" not in scheduled.record(host, "localhost"), host.logs, 150)
         self.assertEqual(scheduled.files(host), local)
         self.assertEqual(scheduled.record(host, "localhost")["lastSuccess"]["location"], f"s3://bucket/p/{local[-1]}")
-        self.assertNotIn("backup-secret", said + host.run(f"cat {test_backups.DIRECTORY}/logs/*"))
+        self.assertNotIn("backup-secret", said + host.run(f"cat {test_backups.DIRECTORY}/logs/*.log {test_backups.DIRECTORY}/logs/audit/*"))
 
 
 @lab.slow(30)

@@ -79,7 +79,12 @@ class Networks(StatusCase):
         first, second = self.machines("c1", "n1")
         self.assertIn("--external-address", first.fails("keelson init --address 203.0.113.1"))
         first.run("keelson init --external-address 203.0.113.1")
-        second.run(first.run("keelson token create").strip() + " --external-address 203.0.113.2")
+        join = first.run("keelson token create").strip()
+        for taken in first.address, "203.0.113.1":
+            self.assertIn("the host c1 has that address", second.fails(f"{join} --external-address {taken}"))
+        second.run(f"{join} --external-address 203.0.113.2")
+        self.assertIn("the host c1 has that address", second.fails(f"keelson up --external-address {first.address}"))
+        self.assertNotEqual(*((second.disk / f"pki/{name}/n1.key").read_text() for name in ("dns", "nodes")))
 
         def addresses():
             return first.kubectl("get", "nodes", "-ojsonpath={..addresses[?(@.type=='ExternalIP')].address}")

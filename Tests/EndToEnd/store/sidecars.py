@@ -247,6 +247,13 @@ class Sidecars(unittest.TestCase):
         user.store("up")
         user.keelson("status")
 
+    def test_without_root_a_pod_that_names_an_image_waits(self):
+        user = self.user
+        for name in "agent", "scheduler", "controller-manager":
+            user.start(name)
+        user.keelson("apply", "-f", "-", input=json.dumps(DEPLOYMENT).replace('"nginx"', '"nginx", "command": ["true"]'))
+        until(lambda: "only root can run containers" in user.keelson("get", "pods", "-o", "json").stdout, "the reason")
+
     def test_status_reports_sidecars_that_hang(self):
         user = self.user
         sidecars = [user.start(name) for name in ("apiserver", "agent", "scheduler")]

@@ -199,7 +199,7 @@ class Boundaries(unittest.TestCase):
             output = lab.cluster.keelson("doctor", "--production", check=False).stdout
             return output, {line[6:20].strip() for line in output.splitlines() if line.startswith("FAIL")}
         output, failed = failures()
-        self.assertLessEqual({"availability", "backups", "encryption", "audit", "pod security", "monitoring"}, failed, output)
+        self.assertLessEqual({"availability", "backups", "encryption", "pod security", "monitoring"}, failed, output)
         self.assertEqual(failed & {"privileges", "namespaces"}, set(), output)
         self.addCleanup(administrator, "label", "namespace", "kube-system", "keelson.dev/default-pod-security-")
         (fix,) = [line.split("'")[1] for line in output.splitlines() if "default-pod-security" in line]

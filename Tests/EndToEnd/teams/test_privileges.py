@@ -15,7 +15,7 @@ KEYS = {
     "apiserver": r"(clients|api)/apiserver-\d|api/kubernetes-admin|agents/(kube-apiserver|front-proxy)|service-accounts",
     "controller-manager": r"clients/controller-manager-\d|api/controller-manager|api-ca|agent-ca|service-accounts",
     "scheduler": r"clients/scheduler-\d|api/scheduler",
-    "dns": r"nodes/.*",
+    "dns": r"dns/.*",
     "monitor": r"addons/monitoring/.*",
     "rollout": r"addons/rollouts/.*",
     "marathon-server": r"addons/marathon/.*",
@@ -85,7 +85,8 @@ class Privileges(Case):
             keys = {str(path.relative_to(pki).with_suffix("")) for path in opened if path.suffix == ".key"}
             self.assertTrue(keys, name)
             self.assertEqual({key for key in keys if not re.fullmatch(KEYS[name], key)}, set(), name)
-            others = {path.relative_to(self.cluster.folder).parts[0] for path in opened} - {"pki"}
+            others = {path.relative_to(self.cluster.folder).parts[0] for path in opened
+                      if name != "apiserver" or path.parent != Path(self.cluster.folder, "logs/audit")} - {"pki"}
             self.assertLessEqual(others, {"store": {"store", "certificate-roles.json"}, "apiserver": {"history"}}.get(name, {"addons"}), name)
 
     def test_each_component_has_its_own_user_and_only_its_own_keys(self):
@@ -102,6 +103,29 @@ class Privileges(Case):
         self.assertIn("without closing its sockets", self.cluster.keelson("up", "--restart").stdout)
         self.check_users()
         self.cluster.keelson("status")
+
+    def test_the_dns_server_reads_only_the_networks_records(self):
+        folder = Path(self.cluster.folder)
+        row, = (row["arguments"] for row in json.loads((folder / "run/processes.json").read_text())["processes"] if row["name"] == "n1-dns")
+        flags = [f"{name}={row[row.index(name) + 1]}" for name in ("--endpoints", "--cacert", "--cert", "--key")]
+        self.assertIn("/network/", self.cluster.keelson("store", "get", "/network/", "--prefix", "--keys-only", *flags).stdout)
+        secret = "/registry/secrets/default/of-a-pod"
+        self.cluster.keelson("store", "put", f"/nodes/n1/grants{secret}", "")
+        for request in (["get", secret], ["get", "/nodes/n1/", "--prefix"], ["get", "/cluster/", "--prefix"],
+                        ["put", "/nodes/n1/actual/x", "y"], ["put", "/network/wireguard/n1", "y"]):
+            self.assertIn("permission denied", self.cluster.keelson("store", *request, *flags, check=False).stderr, request)
+
+    def test_the_audit_log_has_what_users_do_and_no_secret(self):
+        log = Path(self.cluster.folder, "logs/audit/audit.log")
+        self.cluster.keelson("status", check=False)
+        self.kubectl("create", "secret", "generic", "audited", "--from-literal=key=hidden")
+        lab.until(lambda: '"audited"' in log.read_text(), "the audit event")
+        self.assertNotRegex(log.read_text(), "hidden|aGlkZGVu")
+        for event in map(json.loads, log.read_text().splitlines()):
+            self.assertEqual(event["level"], "Metadata")
+            self.assertNotRegex(event["requestURI"], "^/(readyz|livez|healthz|metrics)")
+            self.assertNotRegex(event["user"]["username"], "^system:(kube-|node:)")
+        self.assertIn("the API servers write an audit log", self.cluster.keelson("doctor", "--production", check=False).stdout)
 
     def test_the_dashboard_gets_the_status_from_the_supervisor(self):
         self.assertEqual(self.cluster.call("GET", "/page/api/status").keys(),
@@ -128,10 +152,42 @@ class AuditLog(Case):
         self.kubectl("get", "configmap", "rotated", "--ignore-not-found")
         lab.until(lambda: path.exists() and "rotated" in path.read_text(), "the audit event")
 
-    def test_up_warns_about_the_saved_flags_that_it_removes(self):
-        self.cluster.keelson("up", "--agent-flag=max-pods=80", "--agent-flag=host-processes=off")
-        warning = self.cluster.keelson("up", "--agent-flag=max-pods=90").stderr
-        self.assertIn("these no longer apply: host-processes=off\n", warning)
+    def test_one_flag_keeps_the_others_and_the_audit_log_can_be_turned_off(self):
+        def arguments():
+            return Path(f"/proc/{self.cluster.pid('apiserver-1')}/cmdline").read_text()
+        self.cluster.keelson("up", "--apiserver-flag=", "--apiserver-flag=audit-log-path=")
+        self.cluster.keelson("up", "--apiserver-flag=max-requests-inflight=77")
+        self.assertIn("--audit-log-path=\0--max-requests-inflight=77", arguments())
+        report = self.cluster.keelson("doctor", "--production", check=False).stdout
+        self.cluster.keelson(*re.search(r"the audit log is turned off\s+.*'keelson (.*)'", report)[1].split())
+        self.assertRegex(arguments(), "logs/audit/audit.log.*--audit-log-maxbackup=9\0--max-requests-inflight=77")
+
+    def test_the_api_server_starts_and_serves_with_a_full_disk(self):
+        disk = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
+        # The root directory takes the only inode, so not even an empty file can be created.
+        lab.run("mount", "-t", "tmpfs", "-o", "nr_inodes=1,mode=700", "disk", str(disk))
+        self.addCleanup(lab.run, "umount", "--lazy", str(disk))
+        self.addCleanup(self.cluster.keelson, "up", "--apiserver-flag=")
+        self.cluster.keelson("up", f"--apiserver-flag=audit-log-path={disk}/audit.log")
+        self.kubectl("get", "secrets")
+        lab.until(lambda: "audit events are being dropped" in self.cluster.log("apiserver-1"), "the warning")
+
+    def test_another_version_starts_only_after_a_backup(self):
+        folder = Path(self.cluster.folder)
+        self.cluster.keelson("down")
+        self.assertNotIn("backup", self.cluster.keelson("up").stdout)
+        self.cluster.keelson("down")
+        (folder / "run/version").write_text("0.0.1\n")
+        (folder / "backups").mkdir(exist_ok=True)
+        lab.run("mount", "--bind", "-o", "ro", str(folder / "backups"), str(folder / "backups"))
+        refused = self.cluster.keelson("up", check=False)
+        lab.run("umount", str(folder / "backups"))
+        self.assertIn("use --skip-backup", refused.stderr)
+        self.assertNotIn("supervisor", refused.stdout)
+        self.assertRegex(self.cluster.up().stdout, "backup +saved")
+        backup, = folder.glob("backups/pre-upgrade-*")
+        backup.unlink()
+        self.assertNotIn("backup", self.cluster.keelson("up").stdout)
 
     def test_doctor_names_the_backups_from_before_encryption(self):
         def report():
@@ -148,9 +204,3 @@ class AuditLog(Case):
         for path in unencrypted:
             path.unlink()
         self.assertIn("backups are encrypted", report())
-
-    def test_a_fix_of_doctor_keeps_the_saved_flags(self):
-        self.cluster.keelson("up", "--agent-flag=max-pods=90", "--apiserver-flag=max-requests-inflight=77")
-        output = self.cluster.keelson("doctor", "--production", check=False).stdout
-        self.assertIn("keelson up --agent-flag max-pods=90 --agent-flag host-processes=off", output)
-        self.assertIn("keelson up --apiserver-flag max-requests-inflight=77 --apiserver-flag audit-policy-file", output)

@@ -13,14 +13,14 @@ import StoreClient
 final class TemporaryStoreMembers {
   private(set) var endpoints: [String] = []
   private let access: StoreClientFactory
-  /// Prevents the host from starting during the backup.
-  private let lock: FileDescriptor
+  /// Prevents the host from starting during the backup. Nil if the caller holds that lock.
+  private var lock: FileDescriptor?
   private var processes: [Process] = []
 
   private var path: String { access.directory.run + "/stopped-store" }
 
   /// Returns nil unless the host is stopped, has store data, and reaches no running member.
-  init?(ifNeededBy backup: ClusterBackup) async throws {
+  init?(ifNeededBy backup: ClusterBackup, isLocked: Bool = false) async throws {
     let (plan, directory) = (backup.plan, backup.directory)
     let running = try ClusterProcesses(directory: directory)
     let members = plan.members.filter { directory.memberDataDirectory(of: $0).exists }
@@ -33,7 +33,7 @@ final class TemporaryStoreMembers {
     others.endpoints = plan.otherEndpoints
     if (try? await others.mostUpToDateMember()) != nil { return nil }
     access = backup.access
-    lock = try directory.acquireUpLock()
+    if !isLocked { lock = try directory.acquireUpLock() }
     // The host may have started before the lock was taken.
     guard try isHostStopped() else { return nil }
     do {

@@ -57,6 +57,10 @@ struct HostCertificateSync {
     let (now, validity) = (Machine.wallTime(), plan.certificateValidity.leafValidity)
     var due = WallTime(milliseconds: .max)
     for var leaf in LeafCertificateSpec.all(of: plan, in: directory) {
+      // The DNS server uses its node's certificate until it has its own.
+      if !requiresAllNames, leaf.isForDNS, try files.readLeafCertificate(leaf.name) == nil {
+        continue
+      }
       if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
       if !requiresAllNames {
         leaf.hostNames.removeAll { $0.hasSuffix(bytes: CertificateDenyList.domain) }

@@ -26,6 +26,8 @@ struct LeafCertificateSpec {
   /// The file names of a host's client certificate for bootstrap servers, and of a bootstrap
   /// server's serving certificate.
   static let (hostFile, bootstrapServerFile) = ("hosts/client", "hosts/registrar")
+  /// The prefix of the file name and the CN of a DNS server's certificate.
+  static let dnsPrefix = "dns/"
   /// The number of hollow (simulated) nodes that share one serving certificate.
   private static let hollowNodesMax = 1000
   /// The certificate file of the hollow nodes. Its subject alternative names are not checked,
@@ -104,12 +106,22 @@ struct LeafCertificateSpec {
   /// certificate to other machines, so that one is not.
   var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
 
-  /// Returns the store client certificate of a node's agent, proxy and DNS server.
+  /// Returns the store client certificate of a node's agent and proxy.
   static func storeClientSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
     LeafCertificateSpec(
       name: (plan.hasNodePorts ? "nodes/" : "clients/") + node,
       domain: plan.hasNodePorts ? .storeNodes : .storeClients, user: node, groups: ["node"])
   }
+
+  /// Returns the store client certificate of a node's DNS server. The store derives the role `dns`
+  /// from its CN, which no node can have.
+  static func dnsSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
+    LeafCertificateSpec(
+      name: dnsPrefix + node, domain: storeClientSpec(ofNode: node, in: plan).domain,
+      user: dnsPrefix + node, groups: ["dns"])
+  }
+
+  var isForDNS: Bool { name.hasPrefix(bytes: Self.dnsPrefix) }
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if
   /// this host has none for the role.
@@ -211,7 +223,7 @@ struct LeafCertificateSpec {
       || !plan.roles.contains(.controlPlane)
         && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
     return [
-      storeClientSpec(ofNode: node, in: plan),
+      storeClientSpec(ofNode: node, in: plan), dnsSpec(ofNode: node, in: plan),
       LeafCertificateSpec(
         name: "api/\(node)", domain: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
       // API servers verify the node's name, and other clients its address.

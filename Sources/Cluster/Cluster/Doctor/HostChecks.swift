@@ -36,10 +36,12 @@ struct HostChecks {
   private func checkContainerSupport() throws -> [CheckResult] {
     if let plan, !plan.roles.contains(.node) { return [] }
     let usesProcesses = plan?.nodeSettings.runtime == .process
-    guard Machine.userID == 0 || plan?.nodeSettings.runtime == .containers, !usesProcesses else {
+    guard Machine.userID == 0, !usesProcesses else {
       return [
         .warning(
-          "pods run directly on the host, without containers, Services or cluster DNS",
+          usesProcesses
+            ? "pods run directly on the host, without containers, Services or cluster DNS"
+            : "without root, only pods with the image \"none\" run, without Services or cluster DNS",
           fix: "to use containers, create the cluster as root with --runtime containers")
       ]
     }

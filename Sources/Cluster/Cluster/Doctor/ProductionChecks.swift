@@ -18,7 +18,7 @@ struct ProductionChecks {
     await report.runCheck("boot") { try checkStartAtBoot() }
     await report.runCheck("backups") { try await checkBackups() }
     await report.runCheck("encryption") { try checkEncryption() }
-    await report.runCheck("audit") { checkAuditLog() }
+    await report.runCheck("audit") { try checkAuditLog() }
     await report.runCheck("host access") { try checkHostAccess() }
     await report.runCheck("monitoring") { try checkMonitoring() }
     await WorkloadChecks(store: store).run(into: &report)
@@ -116,21 +116,31 @@ struct ProductionChecks {
     ]
   }
 
-  private func checkAuditLog() -> [CheckResult] {
-    let path = Self.flagValue(of: "audit-log-path", in: plan.apiServerFlags) ?? ""
-    let flags = ["audit-policy-file=FILE", "audit-log-path=/var/log/keelson/audit.log"]
-    let command = upCommand(setting: flags, with: "--apiserver-flag", saved: plan.apiServerFlags)
+  private func checkAuditLog() throws -> [CheckResult] {
+    let setting = SettingKey.apiServerFlag + "audit-log-path"
+    if let path = Self.flagValue(of: "audit-log-path", in: plan.apiServerFlags),
+      ["", "/dev/null"].contains(path)
+    {
+      let command = plan.membership == nil ? "keelson up --unset" : "keelson settings unset"
+      return [.failed("the audit log is turned off", fix: "run '\(command) \(setting)'")]
+    }
+    let processes = try ClusterProcesses(directory: store.directory)
+    let running = try plan.apiServers.compactMap {
+      try ProcessCommandLine(try processes.process($0.name))
+    }
     return [
       .expect(
-        !path.isEmpty, "the API servers write an audit log", else: "there is no audit log",
-        fix: "run '\(command)'; see 'keelson help audit'")
+        running.allSatisfy { Self.flagValue(of: "audit-log-path", in: $0.arguments) != nil },
+        "the API servers write an audit log", else: "a running API server has no audit log",
+        fix: "run 'keelson upgrade apply'")
     ]
   }
 
   private func checkHostAccess() throws -> [CheckResult] {
     let isOff = Self.flagValue(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
-    let command = upCommand(
-      setting: ["host-processes=off"], with: "--agent-flag", saved: plan.nodeSettings.agentFlags)
+    let command =
+      (plan.membership == nil ? "keelson up" : "keelson settings set")
+      + " --agent-flag host-processes=off"
     let hasToken = try JoinTokenExpiryFile(store.directory).isInFuture()
     return [
       .expect(
@@ -154,19 +164,6 @@ struct ProductionChecks {
         "the monitor requires credentials", else: "every pod can read all metrics",
         fix: "run 'keelson addon enable monitoring --set authentication=token'")
     ]
-  }
-
-  /// Returns the command that sets the flags. `keelson up` replaces all saved flags of a component,
-  /// so that command also includes the other saved flags.
-  private func upCommand(setting flags: [String], with option: String, saved: [String]) -> String {
-    let names = flags.map { $0.prefix { $0 != "=" } }
-    let otherFlags = saved.map { String($0.dropFirst(2)) }.filter { flag in
-      plan.membership == nil && !names.contains(flag.prefix { $0 != "=" })
-    }
-    return (plan.membership == nil ? "keelson up" : "keelson settings set")
-      + (otherFlags + flags).compactMap { $0.split(atFirst: "=") }.map {
-        " \(option) \($0.before)=\(String($0.after).shellWord)"
-      }.joined()
   }
 
   private static func flagValue(of name: String, in flags: [String]) -> String? {

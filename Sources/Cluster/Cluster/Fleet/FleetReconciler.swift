@@ -32,7 +32,8 @@ struct FleetReconciler {
     }
     do {
       inventory = try FleetInventory(try read(path))
-      _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
+      try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags)).lists
+        .validate(against: nil)
     } catch let fieldError as JSONFieldError {
       throw InvalidFlagError("\(path): \(fieldError.description)")
     } catch let error as FlagError {

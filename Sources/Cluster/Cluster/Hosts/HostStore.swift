@@ -148,6 +148,26 @@ struct HostStore {
     return try await hasHeartbeat(name)
   }
 
+  /// Throws if the value of `--external-address` belongs to one of the hosts. Their own external
+  /// addresses are in their nodes' reports, which a worker node cannot read.
+  func requireUnused(externalAddress address: IPv4Address, by hosts: [Host]) async throws {
+    func conflict(_ host: Host) -> CommandError {
+      CommandError(
+        "cannot use --external-address \(address), because the host \(host.name) has that address",
+        advice: "give the public address that is translated to this host")
+    }
+    if let host = hosts.first(where: { $0.address == address }) { throw conflict(host) }
+    for host in hosts where host.roles.contains(.node) {
+      guard let entry = try? await client.get(NodeStoreKeys(node: host.name).actualNode) else {
+        continue
+      }
+      let addresses = (try? JSONValue(parsing: entry.value))?["status"]?["addresses"]?.array ?? []
+      if addresses.contains(where: { $0["address"]?.string == "\(address)" }) {
+        throw conflict(host)
+      }
+    }
+  }
+
   // MARK: - CAs
 
   func sharedCAs() async throws -> (SharedCAs, revision: Int64) {

@@ -57,8 +57,11 @@ public enum SidecarDefaults {
     for argument in row.arguments.dropFirst(2) {
       if let flag = argument.removingPrefix("--") {
         let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
+        // The limits of the default audit log must not delete the files of the user's own log.
+        let isOverridden =
+          isGiven(name) || name.hasPrefix(bytes: "audit-log-") && isGiven("audit-log-path")
         keepsFlag =
-          !isGiven(name) && argument != PrivilegeDropper.flag
+          !isOverridden && argument != PrivilegeDropper.flag
           && !(role != nil && supervisedFlags.contains(name))
       }
       if keepsFlag { defaults.append(argument) }

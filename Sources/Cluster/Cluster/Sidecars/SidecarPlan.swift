@@ -39,6 +39,9 @@ struct SidecarPlan {
     {
       try removeUnusedNode(from: &plan, for: node)
       plan.nodes.append(node)
+      if store.isStandaloneStore, plan.nodes.count == 1 {
+        plan.nodeSettings.runtime = try directory.initialRuntime(of: node)
+      }
     }
     // All nodes share the host's network namespace, because a sidecar stays in the namespace in
     // which it was started.
@@ -76,7 +79,7 @@ struct SidecarPlan {
   private var initialPlan: ClusterPlan {
     var plan = store
     plan.activateAllProcesses()
-    if store.isStandaloneStore { plan.nodeSettings.runtime = NodeDirectory.defaultRuntime }
+    if store.isStandaloneStore { plan.nodeSettings.runtime = .containers }
     plan.hasStaticPods = false
     plan.nodes = Array(plan.nodes.prefix(1))
     plan.apiServers = [

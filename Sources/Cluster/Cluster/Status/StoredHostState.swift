@@ -4,6 +4,7 @@ import CommandKit
 import EtcdAPI
 import EventLoop
 import JSON
+import Linux
 import NodeAgentCore
 import Objects
 import StoreClient
@@ -82,7 +83,8 @@ extension NodeHealth {
       } else if type == NodeReport.containersUnavailableCondition, condition["status"] == "True",
         report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
       {
-        containerFailure = condition["message"]?.string
+        // A cluster of another user than root is not expected to run containers.
+        if Machine.userID == 0 { containerFailure = condition["message"]?.string }
       } else if hasHeartbeat, PressureCondition(rawValue: type) != nil,
         condition["status"] == "True"
       {

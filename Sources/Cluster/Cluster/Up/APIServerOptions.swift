@@ -17,17 +17,21 @@ enum APIServerOptions {
     "authentication-config",
   ]
 
-  /// Returns the flags in the API server's format, or nil if none is given. They are validated now,
-  /// because a server that rejects them would crash-loop.
-  static func parseFlags(_ values: FlagValues) throws -> [String]? {
-    guard values.isGiven("apiserver-flag") else { return nil }
-    return try validated(
-      try values.repeatedValues("apiserver-flag").filter { !$0.isEmpty }.map(normalizedFlag))
+  /// Returns the flags of the default audit log, unless the user's flags name a path. An empty path
+  /// turns the log off.
+  static func auditLogFlags(besides flags: [String], in directory: ClusterDirectory) -> [String] {
+    if flags.contains(where: { $0.hasPrefix(bytes: "--audit-log-path=") }) { return [] }
+    // The subdirectory belongs to the API server's user, who must not change the other logs.
+    return [
+      "--audit-log-path=\(directory.logs)/audit/audit.log", "--audit-log-maxsize=10",
+      "--audit-log-maxbackup=9",
+    ]
   }
 
+  /// Validates the flags now, because a server that rejects them would crash-loop.
   static func validated(_ flags: [String]) throws -> [String] {
     try InvalidFlagError.withContext("--apiserver-flag") {
-      let parsed = try FlagSet.ofAPIServer.parse(flags)
+      let parsed = try parse(flags)
       let setFlags = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
       if let name = setFlags.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
         throw InvalidFlagError("--\(name) is managed by keelson up and cannot be overridden")
@@ -44,13 +48,18 @@ enum APIServerOptions {
     try CommandError.withContext(
       "the API server could not start again", advice: "correct the file, then try again"
     ) {
-      _ = try APIServerFlags(try FlagSet.ofAPIServer.parse(flags)).coreConfiguration()
+      _ = try APIServerFlags(try parse(flags)).coreConfiguration()
     }
+  }
+
+  /// Standard output takes the place of the default audit log, so that a check creates no file.
+  private static func parse(_ flags: [String]) throws -> FlagValues {
+    try FlagSet.ofAPIServer.parse(["--audit-log-path=-"] + flags)
   }
 
   /// Normalizes a flag. A relative path is made absolute, because servers have a different working
   /// directory than `up`.
-  private static func normalizedFlag(_ text: String) throws -> String {
+  static func normalizedFlag(_ text: String) throws -> String {
     let parts = text.drop { $0 == "-" }.split(
       byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else {

@@ -128,8 +128,7 @@ struct ClusterCommandLines {
   }
 
   /// Returns the store client flags of a node's agent, proxy or DNS server.
-  private func storeClientFlags(ofNode node: String, at site: Site?) -> [String] {
-    let leaf = LeafCertificateSpec.storeClientSpec(ofNode: node, in: plan)
+  private func storeClientFlags(as leaf: LeafCertificateSpec, at site: Site?) -> [String] {
     let endpoints = plan.storeEndpointsForNodes(from: reachableHostAddress(seenFrom: site))
     return storeAccessFlags(at: endpoints, as: leaf.name, through: leaf.domain)
       + keepaliveFlags(time: "3s", timeout: "2s")
@@ -225,7 +224,9 @@ struct ClusterCommandLines {
       "--kubelet-certificate-authority", caBundlePath(.agents), "--proxy-client-cert-file",
       directory.certificateFile(LeafCertificateSpec.frontProxyFile), "--proxy-client-key-file",
       directory.privateKeyFile(LeafCertificateSpec.frontProxyFile), "--cluster-dir", directory.path,
-    ] + historyFlags(server) + plan.apiServerFlags
+    ] + historyFlags(server)
+      + APIServerOptions.auditLogFlags(besides: plan.apiServerFlags, in: directory)
+      + plan.apiServerFlags
   }
 
   private func historyFlags(_ server: ClusterAPIServer) -> [String] {
@@ -306,7 +307,7 @@ struct ClusterCommandLines {
       // Only the first node at an address tries the default port. Other nodes use a free port.
       flags += ["--port", "0"]
     }
-    flags += storeClientFlags(ofNode: node, at: site)
+    flags += storeClientFlags(as: .storeClientSpec(ofNode: node, in: plan), at: site)
     if let membership = plan.membership, let address = membership.externalAddress {
       flags += ["--node-external-ip", address?.description ?? "none"]
     }
@@ -326,7 +327,7 @@ struct ClusterCommandLines {
   }
 
   private func proxyFlags(_ site: Site) -> [String] {
-    networkNamespaceFlags(site) + [
+    networkNamespaceFlags(site, as: .storeClientSpec(ofNode: site.nodes[0], in: plan)) + [
       "--node", site.nodes[0], "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
       "--agent-dir", directory.nodePath(site.nodes[0]), "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue, "--overlay",
@@ -344,7 +345,12 @@ struct ClusterCommandLines {
   }
 
   private func dnsFlags(_ site: Site) -> [String] {
-    var flags = networkNamespaceFlags(site)
+    var leaf = LeafCertificateSpec.dnsSpec(ofNode: site.nodes[0], in: plan)
+    // Pods need DNS even if no control plane host has issued the certificate yet.
+    if !plan.hasCAKeys, !Files.exists(directory.certificateFile(leaf.name)) {
+      leaf = .storeClientSpec(ofNode: site.nodes[0], in: plan)
+    }
+    var flags = networkNamespaceFlags(site, as: leaf)
     flags += [
       "--data-dir", directory.nodePath(site.nodes[0]) + "/dns",
       "--metrics-address", "\(site.nameServer.health)",
@@ -355,9 +361,8 @@ struct ClusterCommandLines {
     return flags + userAgentFlags("cluster-domain") + userAgentFlags("resolv-conf")
   }
 
-  private func networkNamespaceFlags(_ site: Site) -> [String] {
-    storeClientFlags(ofNode: site.nodes[0], at: site)
-      + ["--node-ip", site.addresses.commaList] + rangeFlags
+  private func networkNamespaceFlags(_ site: Site, as leaf: LeafCertificateSpec) -> [String] {
+    storeClientFlags(as: leaf, at: site) + ["--node-ip", site.addresses.commaList] + rangeFlags
   }
 
   private func userAgentFlags(_ name: String) -> [String] {

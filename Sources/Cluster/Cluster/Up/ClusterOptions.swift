@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Daemons
 import NodeAgentCore
@@ -11,8 +12,7 @@ struct ClusterOptions {
   let apiServers: Int?
   let runtime: RuntimeClass?
   let ranges: AddressRangeOptions
-  let agentFlags: [String]?
-  let apiServerFlags: [String]?
+  let lists: ListOptions
   let controllerFlags: [String: String]
   private(set) var storeQuotaBytes: Int64?
   let network: NetworkOptions
@@ -20,16 +20,30 @@ struct ClusterOptions {
   let certificates: CertificateOptions
   let hasSingleCA: Bool?
   let hasStaticPods: Bool?
-  let apiNames: [String]?
   /// The public address behind NAT. The inner nil removes it.
   let externalAddress: IPv4Address??
   /// The first of the given flags that applies to the whole cluster, and so cannot be changed on
   /// only one host of a multi-host cluster.
   let clusterWideFlag: String?
+  /// The flags on the command line that affect only some hosts, each with the roles of which a host
+  /// needs one.
+  let flagsForRoles: [String: HostRoles]
+  /// The numbers of nodes and API servers on the command line. The environment does not count,
+  /// because an outdated variable must not prevent a start at boot.
+  let requestedCounts: (nodes: Int?, apiServers: Int?)
 
   private static let clusterWideFlags = [
     "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
     "policy", "certificate-validity", "ca-validity", "demo", "dual-stack",
+  ]
+
+  /// A control plane host uses the flags of the other roles too, for the hosts that join.
+  private static let rolesByFlag: [String: HostRoles] = [
+    "apiserver-flag": .controlPlane, "tls-san": .controlPlane,
+    "quota-backend-bytes": [.store, .controlPlane], "agent-flag": [.node, .controlPlane],
+    "dns-stub-domain": [.node, .controlPlane], "proxy-mode": [.node, .controlPlane],
+    "ipvs-scheduler": [.node, .controlPlane], "bgp-peer": [.node, .controlPlane],
+    "bgp-as": [.node, .controlPlane],
   ]
 
   /// The agent flags that `up`, `down`, `status` and `image` depend on.
@@ -48,6 +62,10 @@ struct ClusterOptions {
     flags.declare(
       "node-cidr", .text, help: "CIDR range for node addresses (default \(NetworkPlan().nodeRange))"
     )
+    flags.declare(
+      "unset", .repeated,
+      help: "saved entry to remove: agent-flag.NAME, apiserver-flag.NAME, dns-stub-domain.DOMAIN, "
+        + "tls-san.NAME or bgp-peer.IP; can be repeated")
     declareSettings(in: &flags)
   }
 
@@ -69,8 +87,8 @@ struct ClusterOptions {
     flags.declare(
       "runtime", .text,
       help: "how to run pods: \"containers\", or \"process\" to run them directly on the "
-        + "host (default: keep the current setting; a new cluster uses containers if "
-        + "you are root)")
+        + "host (default: keep the current setting; a new cluster uses containers, which "
+        + "require root)")
     flags.declare(
       "cluster-cidr", .text,
       help: "CIDR range for pod addresses; each node gets a /24 "
@@ -83,12 +101,12 @@ struct ClusterOptions {
     CertificateOptions.declare(in: &flags)
     flags.declare(
       "agent-flag", .repeated,
-      help: "flag for every node agent (kubelet), as NAME=VALUE; can be repeated; replaces all "
-        + "agent flags from earlier runs; an empty value removes them")
+      help: "flag for every node agent (kubelet), as NAME=VALUE; can be repeated; keeps the "
+        + "other saved flags; an empty value removes all")
     flags.declare(
       "apiserver-flag", .repeated,
-      help: "flag for every API server, as NAME=VALUE; can be repeated; replaces all API server "
-        + "flags from earlier runs; an empty value removes them")
+      help: "flag for every API server, as NAME=VALUE; can be repeated; keeps the other saved "
+        + "flags; an empty value removes all")
     declareQuota(in: &flags)
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
@@ -113,10 +131,7 @@ struct ClusterOptions {
     apiServers = integerIfGiven("api-servers")
     runtime = try values.runtime()
     ranges = try AddressRangeOptions(values)
-    agentFlags =
-      values.isGiven("agent-flag")
-      ? try Self.validatedAgentFlags(values.repeatedValues("agent-flag")) : nil
-    apiServerFlags = try APIServerOptions.parseFlags(values)
+    lists = try ListOptions(values)
     controllerFlags = try AutoscalerFlags.explicitValues(values)
       .merging(BalancerFlags.explicitValues(values)) { $1 }
     network = try NetworkOptions(values)
@@ -129,10 +144,15 @@ struct ClusterOptions {
       throw InvalidFlagError("--pki: expected \"separate\" or \"simple\"")
     }
     externalAddress = try values.externalAddress()
-    apiNames = values.isGiven("tls-san") ? values.listValue("tls-san") : nil
-    if let invalid = apiNames?.first(where: { !NodeStoreKeys.isValidNodeName($0) }) {
-      throw InvalidFlagError("--tls-san: \"\(invalid)\" is not a valid hostname or IPv4 address")
-    }
+    func isOnCommandLine(_ name: String) -> Bool { values.source(of: name) == .commandLine }
+    let controllerRoles = controllerFlags.mapValues { _ in HostRoles.controlPlane }
+    flagsForRoles = Self.rolesByFlag.merging(controllerRoles) { $1 }
+      .filter { isOnCommandLine($0.key) }
+    let isDemo = values.isGiven("demo") && values.boolean("demo")
+    requestedCounts = (
+      isOnCommandLine("nodes") && !isDemo ? nodes : nil,
+      isOnCommandLine("api-servers") ? apiServers : nil
+    )
     if hasStaticPods == true, nodes == 0 {
       throw InvalidFlagError(
         "--static-pods requires at least one node and cannot be used with --nodes 0")
@@ -144,7 +164,7 @@ struct ClusterOptions {
     if let apiServers, !(1...ClusterAPIServer.countMax).contains(apiServers) {
       throw InvalidFlagError("--api-servers: must be between 1 and \(ClusterAPIServer.countMax)")
     }
-    if values.isGiven("demo"), values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
+    if isDemo { nodes = max(nodes ?? 2, 2) }
   }
 
   /// Returns the options of `keelson store up`.
@@ -178,26 +198,30 @@ struct ClusterOptions {
   }
 
   /// Applies all options except the process counts and the network options.
-  func apply(to plan: inout ClusterPlan) throws(InvalidFlagError) {
+  func apply(to plan: inout ClusterPlan) throws {
     if let runtime { plan.nodeSettings.runtime = runtime }
     try ranges.apply(to: &plan)
-    if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
-    if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
+    try lists.apply(to: &plan)
     if let storeQuotaBytes { plan.storeQuotaBytes = storeQuotaBytes }
     if let hasSingleCA { plan.hasSingleCA = hasSingleCA }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
-    if let apiNames { plan.membership?.apiNames = apiNames }
     if let externalAddress { plan.membership?.externalAddress = .some(externalAddress) }
     plan.controllerFlags.merge(controllerFlags) { _, requested in requested }
     try certificates.apply(to: &plan.certificateValidity)
   }
 
-  /// Validates the flags now, because a node agent that rejects them would restart in a loop.
-  static func validatedAgentFlags(_ texts: [String]) throws -> [String] {
+  /// Returns the values of `--agent-flag`, each as `--NAME=VALUE`.
+  static func normalizedAgentFlags(_ texts: [String]) throws -> [String] {
     let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
     guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
       throw InvalidFlagError("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
     }
+    return flags
+  }
+
+  /// Validates the flags now, because a node agent that rejects them would restart in a loop.
+  static func validatedAgentFlags(_ texts: [String]) throws -> [String] {
+    let flags = try normalizedAgentFlags(texts)
     let agent = try InvalidFlagError.withContext("--agent-flag") {
       AgentFlags(values: try AgentFlags.declared.parse(flags))
     }

@@ -17,12 +17,13 @@ struct ClusterPlanner {
   func preparePlan(from earlier: ClusterPlan?) throws -> ClusterPlan {
     if let earlier {
       try validateOptions(against: earlier)
+      try requireEffectiveOptions(for: earlier)
       try checkPorts(of: earlier)
     }
-    guard options.apiNames == nil && options.externalAddress == nil || earlier?.membership != nil
-    else {
+    let hasAPINames = !options.lists[.apiNames].isEmpty
+    guard !hasAPINames && options.externalAddress == nil || earlier?.membership != nil else {
       throw CommandError(
-        "--\(options.apiNames == nil ? "external-address" : "tls-san") requires a multi-host cluster (keelson init): "
+        "--\(hasAPINames ? "tls-san" : "external-address") requires a multi-host cluster (keelson init): "
           + "a single-host cluster is not reachable from other hosts")
     }
     var plan = try earlier ?? newStorePlan()
@@ -84,7 +85,7 @@ struct ClusterPlanner {
     plan.activateAllProcesses()
     if isFirstUp {
       plan.grow(toNodes: options.nodes ?? 1)
-      plan.nodeSettings.runtime = NodeDirectory.defaultRuntime
+      plan.nodeSettings.runtime = try directory.initialRuntime(of: ClusterPlan.nodeName(0))
     }
     for server in plan.apiServers { try requireFree(server.port, for: server.name) }
   }
@@ -118,6 +119,30 @@ struct ClusterPlanner {
       throw CommandError(
         "cannot change --cluster-cidr (currently \(current)) while the cluster in "
           + "\(directory.path) is running", advice: "run 'keelson down' first")
+    }
+  }
+
+  /// Throws if a flag would have no effect on this host.
+  private func requireEffectiveOptions(for plan: ClusterPlan) throws {
+    guard plan.membership == nil else {
+      for (flag, roles) in options.flagsForRoles.sorted(by: { $0.key < $1.key })
+      where plan.roles.isDisjoint(with: roles) {
+        throw CommandError(
+          "--\(flag) has no effect on this host, which has only the roles \(plan.roles)",
+          advice: "run the command on a host with one of the roles \(roles)")
+      }
+      return
+    }
+    var full = plan
+    full.activateAllProcesses()
+    let counts = [
+      ("nodes", options.requestedCounts.nodes, full.nodes.count),
+      ("api-servers", options.requestedCounts.apiServers, full.apiServers.count),
+    ]
+    for case (let flag, let requested?, let current) in counts where requested < current {
+      throw CommandError(
+        "--\(flag) cannot be decreased from \(current) to \(requested)",
+        advice: "omit the flag, or choose another --dir")
     }
   }
 
@@ -157,9 +182,7 @@ struct ClusterPlanner {
 
   private func printRuntime(_ runtime: RuntimeClass) {
     if runtime == .process {
-      let reason = Machine.userID == 0 ? "" : " (only root can run containers)"
-      steps.printStep(
-        "runtime", "process: pods run directly on the host, without containers" + reason)
+      steps.printStep("runtime", "process: pods run directly on the host, without containers")
     } else if let failure = NodeDirectory(directory.path).containerSupportError() {
       steps.printStep("runtime", "containers, but containers cannot start: \(failure.message)")
     } else {
@@ -229,6 +252,14 @@ struct ClusterPlanner {
   }
 
   private func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }
+}
+
+extension ClusterDirectory {
+  /// Returns the runtime of the first node beside a store. Without root, an agent that has run
+  /// there as a sidecar keeps its runtime.
+  func initialRuntime(of node: String) throws -> RuntimeClass {
+    Machine.userID == 0 ? .containers : try NodeDirectory(nodePath(node)).readRuntimeClass()
+  }
 }
 
 extension Socket {

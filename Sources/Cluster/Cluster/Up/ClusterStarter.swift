@@ -28,6 +28,8 @@ struct ClusterStarter {
   var restarts = false
   /// Whether a service manager such as systemd runs the command, with the complete environment.
   var isServiceStart = false
+  /// Whether a new version starts without a backup (`--skip-backup`).
+  var skipsBackup = false
   var isJoining = false
   var isRestoring = false
   /// The new address or roles of a host in a multi-host cluster.
@@ -39,6 +41,7 @@ struct ClusterStarter {
 
   /// Starts the host, and returns the plan with which it runs.
   func run() async throws -> ClusterPlan {
+    if !options.lists.isEmpty { try options.lists.validate(against: ClusterPlan.read(directory)) }
     try runPreflightChecks()
     return try await run(holding: try acquireLock())
   }
@@ -50,6 +53,7 @@ struct ClusterStarter {
     }
     try checkSchedulerFile()
     try checkAPIServerFiles()
+    try await checkExternalAddress()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
     try await HostChangeRunner(starter: self).run()
     if let problem = directory.registriesProblem {
@@ -59,10 +63,7 @@ struct ClusterStarter {
     if let earlier { try checkSupervisorCapabilities(earlier) }
     let plan = try ClusterPlanner(directory: directory, options: options, steps: steps).preparePlan(
       from: earlier)
-    if let earlier {
-      warnAboutRemovedFlags(from: earlier, to: plan)
-      warnAboutRegistrationFlags(from: earlier, to: plan)
-    }
+    if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
     if plan.membership != nil || isServiceStart { directory.setClusterCreatedMarker(true) }
     try GracefulPodShutdown(plan: plan, directory: directory, loop: loop).cancel()
     let clockProblem = clockProblem(plan)
@@ -124,7 +125,9 @@ struct ClusterStarter {
     let join = HostJoin(plan: plan, directory: directory, loop: loop, steps: steps)
     switch step {
     case .renewCertificates: lastSync = try await prepareCertificates(plan, isNew: earlier == nil)
-    case .updateProcesses: try updateProcesses(from: earlier, to: plan)
+    case .updateProcesses:
+      try await backUpBeforeNewVersion(plan)
+      try updateProcesses(from: earlier, to: plan)
     case .updateFirewall: HostFirewall(plan: plan, directory: directory).synchronize(steps: steps)
     case .checkRegistration: try await join.checkRegistration()
     case .checkAPIAddress: try await checkAPIAddress(plan)
@@ -188,9 +191,9 @@ struct ClusterStarter {
   }
 
   /// Checks the files that the saved API server flags name. An invalid one is an error if `up`
-  /// would start an API server, and otherwise a warning. New flags were checked when parsed.
+  /// would start an API server, and otherwise a warning. A changed list was already checked.
   private func checkAPIServerFiles() throws {
-    guard options.apiServerFlags == nil, !options.isStoreOnly,
+    guard options.lists[.apiServerFlags].isEmpty, !options.isStoreOnly,
       let plan = try ClusterPlan.read(directory), !plan.apiServerFlags.isEmpty,
       (change.roles ?? plan.membership?.host.roles ?? .all).contains(.controlPlane)
     else { return }
@@ -200,6 +203,20 @@ struct ClusterStarter {
       // At boot and after a restore, the store and the pods must start even without an API server.
       if !isServiceStart, !isRestoring, try startsAPIServer(plan) { throw error }
       printError("Warning: \(error.messageWithoutAdvice); correct the file")
+    }
+  }
+
+  /// Throws if a new external address belongs to another host. While the store is unavailable, only
+  /// the store and control plane hosts are known.
+  private func checkExternalAddress() async throws {
+    guard let address = options.externalAddress ?? nil, let plan = try ClusterPlan.read(directory),
+      let membership = plan.membership, membership.externalAddress != .some(address)
+    else { return }
+    let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
+    try await access.withStore(timeout: .seconds(1)) { store in
+      let hosts = (try? await store.records().hostList) ?? membership.servers
+      try await store.requireUnused(
+        externalAddress: address, by: hosts.hosts.filter { $0.name != membership.host.name })
     }
   }
 
@@ -224,7 +241,7 @@ struct ClusterStarter {
   /// Throws if the running supervisor lacks a capability that containers need. Restarting only the
   /// components would not help, because they inherit its capabilities.
   private func checkSupervisorCapabilities(_ plan: ClusterPlan) throws {
-    guard !options.isStoreOnly, plan.roles.contains(.node),
+    guard !options.isStoreOnly, plan.roles.contains(.node), Machine.userID == 0,
       options.runtime ?? plan.nodeSettings.runtime == .containers,
       let supervisor = try ClusterProcesses(directory: directory).supervisor(),
       let name = OCIRuntime.firstCapability(missingFrom: supervisor.pid)
@@ -342,6 +359,18 @@ struct ClusterStarter {
     return CompletedCertificateSync(time: start, nextDue: outcome.nextDue)
   }
 
+  /// Takes the backup of an upgrade if another version last ran on this host's store data.
+  private func backUpBeforeNewVersion(_ plan: ClusterPlan) async throws {
+    let record = RunningVersionFile(directory: directory)
+    guard try !record.isCurrent() else { return }
+    if plan.hasMemberData(in: directory), !skipsBackup, !isRestoring {
+      try await PreUpgradeBackup(plan: plan, directory: directory, loop: loop, steps: steps).run()
+    }
+    // Running members keep their version until they are replaced.
+    let members = try ClusterProcesses(directory: directory).running(plan.members.map(\.name))
+    if members.isEmpty { try record.update() }
+  }
+
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
     try writeFiles(of: plan)
     if let earlier { try stopOutdatedProcesses(from: earlier, to: plan) }
@@ -395,21 +424,6 @@ struct ClusterStarter {
     guard !outdated.isEmpty else { return }
     try processes.restart(outdated, grace: .seconds(5))
     steps.printStep("processes", "\(outdated.count) stopped, to restart with the new settings")
-  }
-
-  /// Warns about the saved flags that a new list omits, because one may be a security setting.
-  private func warnAboutRemovedFlags(from earlier: ClusterPlan, to plan: ClusterPlan) {
-    for (option, old, new) in [
-      ("--agent-flag", earlier.nodeSettings.agentFlags, plan.nodeSettings.agentFlags),
-      ("--apiserver-flag", earlier.apiServerFlags, plan.apiServerFlags),
-    ] where !new.isEmpty {
-      let kept = SettingKey.values(ofFlags: new, prefix: "")
-      let removed = old.filter { kept[SettingKey.key(ofFlag: $0, prefix: "")] == nil }
-      guard !removed.isEmpty else { continue }
-      printError(
-        "Warning: \(option) replaces all saved flags, so these no longer apply: "
-          + removed.map { $0.dropFirst(2) }.joined(separator: ", "))
-    }
   }
 
   /// Warns about new label and taint flags, which apply only when a Node is created, as in the

@@ -115,7 +115,7 @@ struct ClusterStatus {
       let (entries, keys) = (stored.nodes[node], NodeStoreKeys(node: node))
       let report = parseJSON(entries?.first { $0.key == ProxyReport.storeKey(node) })
       reports[node] = report.object.map(ProxyReport.init)
-      let usesContainers = plan.nodeSettings.runtime == .containers
+      let usesContainers = plan.nodeSettings.runtime == .containers && Machine.userID == 0
       result.nodes.append(
         Node(
           name: node, process: try processes.process(node),

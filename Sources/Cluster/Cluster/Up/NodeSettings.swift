@@ -17,10 +17,8 @@ struct NodeSettings: Hashable, JSONRecord {
   /// Combines the cluster's agent flags with those of a joining host, which take precedence. Labels
   /// and taints describe one host, so they are not inherited.
   mutating func inheritAgentFlags(overriddenBy hostFlags: [String]) {
-    func flagName(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
-    let excluded =
-      hostFlags.map(flagName) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
-    agentFlags = agentFlags.filter { !excluded.contains(flagName($0)) } + hostFlags
+    let excluded = ["--node-labels", "--register-with-taints", "--node-external-ip"]
+    agentFlags = ListChange(added: hostFlags, removed: excluded).applied(to: agentFlags)
   }
 
   static let jsonDefaults = NodeSettings()

@@ -12,11 +12,13 @@ struct StoreClientFactory {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
+  /// The client URLs to use instead of the cluster's members.
+  var endpoints: [String]?
 
   func client(_ endpoints: [String]? = nil, timeout: Duration = .seconds(5)) throws -> StoreClient {
     let access = plan.storeAccess(in: directory)
     return try StoreClient(
-      endpoints: endpoints ?? access.endpoints, credentials: access.credentials,
+      endpoints: endpoints ?? self.endpoints ?? access.endpoints, credentials: access.credentials,
       options: StoreClientOptions(requestTimeout: timeout), loop: loop)
   }
 

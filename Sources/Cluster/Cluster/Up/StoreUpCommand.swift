@@ -10,13 +10,15 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson store up")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
+    flags.declareSkipBackup()
     flags.declareSupervisorPIDFile()
     return flags
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
     let start = ClusterStarter(
-      directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps)
+      directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps,
+      skipsBackup: values.boolean("skip-backup"))
     let plan: ClusterPlan
     if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
       !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()

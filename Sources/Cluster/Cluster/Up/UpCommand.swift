@@ -35,6 +35,7 @@ extension Command {
       "force-new-cluster", .boolean,
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
+    flags.declareSkipBackup()
     flags.declareServerFlag()
     flags.declare(
       "ignore-restore", .boolean,
@@ -50,7 +51,7 @@ extension Command {
       waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
       discardedLogPosition: values.nonEmptyText("discard-log-from"),
       restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
-      change: try HostChangeOptions(values))
+      skipsBackup: values.boolean("skip-backup"), change: try HostChangeOptions(values))
     let userKubeconfig =
       values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
     try userKubeconfig?.requireReadable()
@@ -86,8 +87,11 @@ extension Command {
   ) async throws {
     let usesContainers = !plan.nodes.isEmpty && plan.nodeSettings.runtime == .containers
     let failure = usesContainers ? NodeDirectory(directory.path).containerSupportError() : nil
+    // Without root, the cluster is complete although it runs only host processes.
+    let isRoot = Machine.userID == 0
     steps.printHeading(
-      "Cluster \(failure == nil ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s:")
+      "Cluster \(failure == nil || !isRoot ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s:"
+    )
     printOutput(
       try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
     if plan.roles.contains(.controlPlane) { printOutput(try commandExamples(plan, directory)) }
@@ -96,7 +100,7 @@ extension Command {
       """
 
       Warning: containers cannot start: \(failure.message)
-      Pods that name an image stay Pending until you fix this and run 'keelson up' again.
+      Pods that name an image stay Pending\(isRoot ? " until you fix this and run 'keelson up' again" : "").
       To run their commands directly on this host instead, without their images and without \
       isolation, run 'keelson up --runtime process'.
       """)
@@ -132,6 +136,10 @@ extension Command {
 }
 
 extension FlagSet {
+  mutating func declareSkipBackup() {
+    declare("skip-backup", .boolean, help: "do not take a backup before a new version starts")
+  }
+
   mutating func declareSupervisorPIDFile() {
     declare(
       "pid-file", .text,
@@ -159,11 +167,8 @@ func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues
 /// Returns example commands that work on this host.
 private func commandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
   let program = try keelsonCommandPrefix(for: directory)
-  let workload =
-    switch plan.nodeSettings.runtime {
-    case .containers: "--image=nginx"
-    case .process: "--image=none -- sleep 3600"
-    }
+  let runsImages = plan.nodeSettings.runtime == .containers && Machine.userID == 0
+  let workload = runsImages ? "--image=nginx" : "--image=none -- sleep 3600"
   let expose =
     plan.network.isOn ? "\n  kubectl expose deployment web --port=80 --type=NodePort" : ""
   return """

@@ -189,8 +189,10 @@ struct HostUpgrade {
         try await starter.prepareCertificates(plan, isNew: false)
       case .writeTable:
         if let previousTable {
+          try RunningVersionFile(directory: directory).remove()
           try directory.withFilesLocked { try files.write(previousTable, of: plan) }
         } else {
+          try RunningVersionFile(directory: directory).update()
           table = try files.writeAll()
         }
       case .replaceSupervisor:

@@ -6,21 +6,24 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// The backup that `keelson upgrade apply` takes before it changes anything. The caller must hold
-/// the lock of `up`.
+/// The backup that is taken before a new version starts, whether or not the host is running. The
+/// caller must hold the lock of `up`.
 struct PreUpgradeBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
   let steps: StepPrinter
 
-  private var access: StoreClientFactory {
-    StoreClientFactory(plan: plan, directory: directory, loop: loop)
-  }
-
   func run() async throws {
     guard plan.roles.isServer else { return }
     do {
+      var backup = ClusterBackup(
+        plan: plan, directory: directory, loop: loop, keepsReserve: true, includesHostData: false)
+      let stopped = try await TemporaryStoreMembers(ifNeededBy: backup, isLocked: true)
+      defer { stopped?.stopAndRemoveFiles() }
+      backup.endpoints = stopped?.endpoints
+      var access = backup.access
+      if stopped != nil { access.endpoints = [try await backup.mostUpToDateMember().endpoint] }
       let settings = try await StoredBackupSettings(from: access).settings.effectiveSettings(
         in: directory)
       if !plan.hasCAKeys, try directory.storeKey() != nil {
@@ -35,13 +38,11 @@ struct PreUpgradeBackup {
       let target = try BackupDirectory(
         parent ?? directory.backups, series: plan.backupSeries(.preUpgrade))
       let path = try await target.unusedPath(format, loop: loop)
-      let backup = ClusterBackup(
-        plan: plan, directory: directory, loop: loop, passphrase: settings.backupPassphrase,
-        keepsReserve: true, includesHostData: false)
+      backup.passphrase = settings.backupPassphrase
       if plan.hasCAKeys {
         _ = try await backup.write(to: path)
       } else {
-        try await writeSnapshot(to: path)
+        try await writeSnapshot(to: path, from: access)
       }
       try target.prune {
         target.series.expiredBackups(
@@ -57,7 +58,7 @@ struct PreUpgradeBackup {
 
   /// Writes only a store snapshot. A host without the control plane role lacks the keys that a
   /// complete backup needs.
-  private func writeSnapshot(to path: String) async throws {
+  private func writeSnapshot(to path: String, from access: StoreClientFactory) async throws {
     let (partial, parent) = (path + BackupWriter.partialSuffix, Files.directory(of: path))
     try Files.removeOnTermination(partial)
     let file = try Files.open(partial, [.write, .create, .exclusive])

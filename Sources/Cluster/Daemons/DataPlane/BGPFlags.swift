@@ -4,8 +4,8 @@ public import NodeNetworkCore
 
 /// The BGP flags of `proxy`, `up` and `init`. A nil value means that the flag is not given.
 public struct BGPFlags {
-  private var asNumber: UInt32?
-  private var peers: [BGPPeer]?
+  public private(set) var asNumber: UInt32?
+  public private(set) var peers: [BGPPeer]?
 
   private static let asNumberRange = "an AS number from 1 to 4294967294, other than 23456"
 
@@ -45,7 +45,7 @@ public struct BGPFlags {
     self.peers = peers
   }
 
-  public func apply(to settings: inout BGPSettings) {
+  func apply(to settings: inout BGPSettings) {
     if let asNumber { settings.asNumber = asNumber }
     if let peers { settings.peers = peers }
   }

@@ -86,9 +86,10 @@ struct DNSFlags {
     settings.additionalClients = try allowedClientRanges()
     settings.upstreams = try upstreams()
     for stub in try StubDomain.parseAll(values.listValue("stub-domain"), flag: "stub-domain") {
-      // Forwarding to this server's own address would create a loop.
-      guard stub.server != SocketAddress(settings.address) else { continue }
-      settings.stubDomains[stub.domain, default: []].append(stub.server)
+      // Forwarding to this server's own address would create a loop. The domain is kept, so that
+      // its names fail instead of going to the upstream servers.
+      let isOwn = stub.server == SocketAddress(settings.address)
+      settings.stubDomains[stub.domain, default: []] += isOwn ? [] : [stub.server]
     }
     settings.upstreamNetwork = values.nonEmptyText("upstream-netns")
     settings.directory = values.nonEmptyText("data-dir")

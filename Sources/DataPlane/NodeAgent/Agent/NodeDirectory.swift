@@ -38,16 +38,13 @@ public struct NodeDirectory: Sendable {
 
   public var isUsed: Bool { Files.exists(podsPath) }
 
-  /// The runtime of a new node. It does not depend on whether containers can start, because the
-  /// commands of an image must never run as root on the host unless the user chose that.
-  public static var defaultRuntime: RuntimeClass { Machine.userID == 0 ? .containers : .process }
-
-  /// Returns the runtime that the node last used, or the default for a new node.
+  /// Returns the runtime that the node last used. A new node uses containers even if they cannot
+  /// start, because the commands of an image must never run on the host unless the user chose that.
   public func readRuntimeClass() throws(HostOperationError) -> RuntimeClass {
     guard Files.exists(runtimePath) else {
       // Stored format: a used directory without this file belongs to the process runtime.
       guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
-      return Self.defaultRuntime
+      return .containers
     }
     let contents = try HostFileOperations.read(runtimePath).text
     guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {

@@ -55,7 +55,11 @@ public struct OCIRuntime: Sendable {
   }
 
   private static func checkHost(nodeDirectory: String) throws(HostOperationError) {
-    guard Machine.userID == 0 else { throw HostOperationError("only root can run containers") }
+    guard Machine.userID == 0 else {
+      throw HostOperationError(
+        "only root can run containers: run Keelson as root, or use the image \"none\" to run a "
+          + "command directly on the host")
+    }
     guard !nodeDirectory.contains(byte: ",") else {
       throw HostOperationError(
         "runc does not support paths that contain a comma: "

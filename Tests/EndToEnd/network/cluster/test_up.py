@@ -1,5 +1,6 @@
 """The network that `keelson up` makes, keeps and does without, and what `keelson status` says."""
 
+import json
 import os
 import re
 import shutil
@@ -171,12 +172,21 @@ class EmptyHost(unittest.TestCase):
         with cluster:
             self.assertRegex(cluster.up().stdout, "network +none .* overlaps the host's network")
 
-    def test_without_root_it_says_so(self):
+    def test_without_root_it_says_so_and_runs_no_image_on_the_host(self):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)
         os.chown(folder, 65534, 65534)
         program = shutil.copy(lab.KEELSON, folder)
-        keelson = lambda *words: lab.run(program, *words, "--dir", f"{folder}/cluster",
-                                         user=65534, group=65534, cwd=folder)
+        keelson = lambda *words, **options: lab.run(program, *words, "--dir", f"{folder}/cluster",
+                                                    user=65534, group=65534, cwd=folder, **options)
         self.addCleanup(keelson, "down", "--purge")
         self.assertRegex(keelson("up", "--members=1", "--nodes=2").stdout,
                          "network +none .* requires root")
+        for name, image in ("named", "busybox"), ("plain", "none"):
+            pod = lab.pod(name, f"touch {folder}/{name}", image=image, restartPolicy="Never")
+            keelson("apply", "-f", "-", input=json.dumps(pod))
+        lab.until(lambda: os.path.exists(f"{folder}/plain"), "the host process")
+        lab.until(lambda: "only root can run containers" in keelson("get", "pod", "named", "-o", "json").stdout, "the reason")
+        self.assertFalse(os.path.exists(f"{folder}/named"))
+        keelson("up", "--runtime=process")
+        lab.until(lambda: os.path.exists(f"{folder}/named"), "the command that the user has allowed")
+        self.assertRegex(keelson("up").stdout, "runtime +process")

@@ -20,6 +20,15 @@ struct BootstrapClient {
     fileprivate let tls: TLSContext
   }
 
+  /// The private keys of a host's new certificates. The DNS server has its own, because it could
+  /// otherwise use the host's other certificates, which are public.
+  struct HostKeys {
+    let host: PrivateKey
+    let dns: PrivateKey
+
+    init() throws { (host, dns) = (try .generate(), try .generate()) }
+  }
+
   private static let timeout = Duration.seconds(10)
   /// The maximum clock difference between hosts. Certificates tolerate an hour, but leases and
   /// tokens need clocks that agree within minutes.
@@ -71,21 +80,24 @@ struct BootstrapClient {
     return address
   }
 
-  /// Requests the cluster's settings, or requests to join if `key` is given.
+  /// Requests the cluster's settings, or requests to join if `keys` is given.
   func requestJoin(
-    as host: Host, by token: JoinToken, key: PrivateKey?, at server: PinnedServer
+    as host: Host, by token: JoinToken, keys: HostKeys?, externalAddress: IPv4Address? = nil,
+    at server: PinnedServer
   ) async throws -> JSONValue {
     let body: JSONValue = [
       "host": host.json, "token": .string("\(token)"), "version": .string(ProductVersion.text),
-      "publicKey": try key.map(Self.publicKeyJSON) ?? .null,
-      "hostSecret": key == nil ? .null : .string(try Files.read(directory.joinSecret).text),
+      "publicKey": try Self.publicKeyJSON(keys?.host),
+      "dnsPublicKey": try Self.publicKeyJSON(keys?.dns), "externalAddress": externalAddress.json,
+      "hostSecret": keys == nil ? .null : .string(try Files.read(directory.joinSecret).text),
     ]
-    return try await send(key == nil ? .settings : .join, body, to: "\(server.address)", server.tls)
+    return try await send(
+      keys == nil ? .settings : .join, body, to: "\(server.address)", server.tls)
   }
 
   // MARK: - With the host's certificate
 
-  /// Renews all of the host's certificates with a new key, and returns the number of certificates.
+  /// Renews all of the host's certificates with new keys, and returns the number of certificates.
   func renewCertificates(_ plan: ClusterPlan) async throws -> Int {
     try await renewCertificates(plan, replacesCAs: false).count
   }
@@ -94,14 +106,17 @@ struct BootstrapClient {
   func renewCertificates(_ plan: ClusterPlan, replacesCAs: Bool) async throws -> (
     count: Int, response: JSONValue
   ) {
-    let key = try PrivateKey.generate()
+    let keys = try HostKeys()
     let host = try plan.requireMembership().host
-    let credentials = try await callAnyServer(
-      .renew, ["publicKey": try Self.publicKeyJSON(key), "host": host.json], plan)
+    let body: JSONValue = [
+      "publicKey": try Self.publicKeyJSON(keys.host),
+      "dnsPublicKey": try Self.publicKeyJSON(keys.dns), "host": host.json,
+    ]
+    let credentials = try await callAnyServer(.renew, body, plan)
     if replacesCAs {
       try SharedCAs(credentials["authorities"])?.save(in: directory, replacesNewer: true)
     }
-    return (try save(credentials, for: key, of: plan), credentials)
+    return (try save(credentials, for: keys, of: plan), credentials)
   }
 
   /// Returns the versions of the control plane hosts that respond.
@@ -143,7 +158,7 @@ struct BootstrapClient {
   }
 
   /// Saves a `join` or `renew` response, and returns the number of certificates.
-  func save(_ credentials: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
+  func save(_ credentials: JSONValue, for keys: HostKeys, of plan: ClusterPlan) throws -> Int {
     guard let sharedCAs = SharedCAs(credentials["authorities"]),
       let servers = HostList(credentials["servers"])
     else {
@@ -153,11 +168,13 @@ struct BootstrapClient {
     try sharedCAs.save(in: directory)
     try HostMembership.saveServers(servers, in: directory)
     let leaves = LeafCertificateSpec.all(of: plan, in: directory).compactMap { leaf in
-      credentials["leaves"]?[leaf.name]?.string.map { (name: leaf.name, pem: Bytes($0)) }
+      credentials["leaves"]?[leaf.name]?.string.map {
+        (name: leaf.name, pem: Bytes($0), key: leaf.isForDNS ? keys.dns : keys.host)
+      }
     }
     try directory.withFilesLocked {
       for leaf in leaves {
-        let pair = CertifiedKey(certificate: try Certificate(pem: leaf.pem), key: key)
+        let pair = CertifiedKey(certificate: try Certificate(pem: leaf.pem), key: leaf.key)
         try PKIDirectory(cluster: directory).write(pair, as: leaf.name)
       }
     }
@@ -264,7 +281,7 @@ struct BootstrapClient {
     return json
   }
 
-  private static func publicKeyJSON(_ key: PrivateKey) throws -> JSONValue {
-    .string(try PublicKey(of: key).pem().text)
+  private static func publicKeyJSON(_ key: PrivateKey?) throws -> JSONValue {
+    try key.map { .string(try PublicKey(of: $0).pem().text) } ?? .null
   }
 }

@@ -97,7 +97,11 @@ struct BootstrapServer: Sendable {
           "time": .number(JSONNumber(Machine.wallTime().milliseconds)),
         ]
       case .settings:
-        _ = try await authorizeJoin(body, store)
+        let (host, _) = try await authorizeJoin(body, store)
+        if let address = body["externalAddress"]?.string.flatMap({ IPv4Address($0) }) {
+          let others = try await store.records().hostList.hosts.filter { $0.name != host.name }
+          try await store.requireUnused(externalAddress: address, by: others)
+        }
         var offered = plan
         offered.setSettingValues(
           try await store.records().settings?.decrypted(in: directory).values ?? [:])
@@ -224,7 +228,7 @@ struct BootstrapServer: Sendable {
     _ body: JSONValue, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
     let (joiningHost, grant) = try await authorizeJoin(body, store)
-    let key = try Self.publicKey(in: body)
+    let keys = try Self.publicKeys(in: body)
     // Reject a name of the API servers, because the node would get a serving certificate for it.
     guard
       plan.membership?.apiNames.contains(where: { $0.lowercased() == joiningHost.name }) != true
@@ -246,7 +250,7 @@ struct BootstrapServer: Sendable {
     }
     let records = try await store.records()
     var response = try issueCredentials(
-      of: host, for: key, plan, records.hostList, records.authorities)
+      of: host, for: keys, plan, records.hostList, records.authorities)
     response["host"] = host.json
     let settings = try records.settings?.decrypted(in: directory)
     response["clusterSettings"] = settings?.limited(to: host.roles).json
@@ -262,7 +266,7 @@ struct BootstrapServer: Sendable {
   private func handleRenewal(
     _ body: JSONValue, from peer: CertificateIdentity?, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
-    let key = try Self.publicKey(in: body)
+    let keys = try Self.publicKeys(in: body)
     let records: ClusterRecords
     do throws(StoreError) {
       records = try await store.records()
@@ -273,7 +277,7 @@ struct BootstrapServer: Sendable {
           in: servers, history: HostMembershipHistory(in: directory))
       else { throw error }
       return .object(
-        try issueCredentials(of: host, for: key, plan, servers, try .load(in: directory)))
+        try issueCredentials(of: host, for: keys, plan, servers, try .load(in: directory)))
     }
     let hostList = try HostMembershipHistory(in: directory, adding: records).excludingRemovedHosts(
       records.hostList)
@@ -284,20 +288,20 @@ struct BootstrapServer: Sendable {
     case .register(let node):
       try await store.registerAgain(node, historyIn: directory)
       logger.info("host registered again", ["host": node.name, "address": node.address])
-      return .object(try issueCredentials(of: node, for: key, plan, hostList, records.authorities))
+      return .object(try issueCredentials(of: node, for: keys, plan, hostList, records.authorities))
     case .issue(let host):
       if host.roles == .node, try await !store.hasNode(host.name) {
         throw Rejection(
           message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
       }
-      return .object(try issueCredentials(of: host, for: key, plan, hostList, records.authorities))
+      return .object(try issueCredentials(of: host, for: keys, plan, hostList, records.authorities))
     }
   }
 
   /// Signs a host's certificates, and adds the other data that it needs to reach the servers. A
   /// control plane host signs its own certificates.
   private func issueCredentials(
-    of host: Host, for key: PublicKey, _ localPlan: ClusterPlan, _ hostList: HostList,
+    of host: Host, for keys: PublicKeys, _ localPlan: ClusterPlan, _ hostList: HostList,
     _ sharedCAs: SharedCAs?
   ) throws -> JSONObject {
     guard let sharedCAs else {
@@ -312,6 +316,7 @@ struct BootstrapServer: Sendable {
     var leaves = JSONObject()
     for leaf in LeafCertificateSpec.all(of: plan, in: directory)
     where !host.roles.contains(.controlPlane) {
+      guard let key = leaf.isForDNS ? keys.dns : keys.host else { continue }
       let profile = leaf.profile(
         at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity)
       leaves[leaf.name] = try signers[leaf.domain].map {
@@ -327,9 +332,14 @@ struct BootstrapServer: Sendable {
     return credentials
   }
 
-  private static func publicKey(in body: JSONValue) throws -> PublicKey {
+  private typealias PublicKeys = (host: PublicKey, dns: PublicKey?)
+
+  private static func publicKeys(in body: JSONValue) throws -> PublicKeys {
     do {
-      return try PublicKey(pem: Bytes(body["publicKey"]?.string ?? ""))
+      return (
+        try PublicKey(pem: Bytes(body["publicKey"]?.string ?? "")),
+        try body["dnsPublicKey"]?.string.map { try PublicKey(pem: Bytes($0)) }
+      )
     } catch {
       throw Rejection(message: "the publicKey in the request is invalid: \(error)")
     }

@@ -120,7 +120,7 @@ extension ClusterPlan {
     plan.network.isOn = plan.nodeSettings.runtime == .containers
     var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
     membership.apiAddress = try values.address("api-address")
-    membership.apiNames = options.apiNames ?? []
+    membership.apiNames = options.lists[.apiNames].added
     membership.externalAddress = options.externalAddress
     plan.setMembership(membership)
     try BalancerFlags.checkPool(of: plan)

@@ -63,6 +63,9 @@ private struct JoinOperation {
     agentFlags = try ClusterOptions.validatedAgentFlags(values.repeatedValues("agent-flag"))
     _ = try (values.roles(), values.address("address"), values.addsFirewallRules())
     _ = try values.externalAddress()
+    if !agentFlags.isEmpty, try values.roles() == .store {
+      throw InvalidFlagError("--agent-flag has no effect on a host that has only the role store")
+    }
     self.values = values
     self.loop = loop
     self.token = token
@@ -82,22 +85,24 @@ private struct JoinOperation {
     let server = try await client.discoverServer(at: address, for: token)
     steps.printStep("cluster", "verified the CA of \(server.address) against the token")
     let joiningHost = try HostPreflight.makeHost(values, towards: server.address)
-    let offer = try await client.requestJoin(as: joiningHost, by: token, key: nil, at: server)
+    let offer = try await client.requestJoin(
+      as: joiningHost, by: token, keys: nil, externalAddress: try values.externalAddress() ?? nil,
+      at: server)
     try HostPreflight(plan: try makePlan(offer, for: joiningHost), directory: directory).run(
       towards: server.address)
     steps.printStep("host", "preflight checks passed")
 
-    let key = try PrivateKey.generate()
+    let keys = try BootstrapClient.HostKeys()
     var (plan, response) = (try makePlan(offer, for: joiningHost), JSONValue.null)
     for step in joinSteps {
       switch step {
       case .createSecret:
         try Files.update(directory.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
       case .requestAdmission:
-        response = try await client.requestJoin(as: joiningHost, by: token, key: key, at: server)
+        response = try await client.requestJoin(as: joiningHost, by: token, keys: keys, at: server)
         plan = try planFromJoinResponse(offer, response)
       case .deleteKeys: try directory.deleteKeys()
-      case .saveResponse: try saveJoinResponse(response, key: key, in: &plan)
+      case .saveResponse: try saveJoinResponse(response, keys: keys, in: &plan)
       case .savePlan: try Files.replace(directory.clusterFile, with: plan.encoded)
       case .deleteSecret: try Files.removeTree(directory.joinSecret)
       }
@@ -121,13 +126,15 @@ private struct JoinOperation {
     return plan
   }
 
-  private func saveJoinResponse(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan)
+  private func saveJoinResponse(
+    _ response: JSONValue, keys: BootstrapClient.HostKeys, in plan: inout ClusterPlan
+  )
     throws
   {
     if let clusterKey = response["clusterKey"]?.string {
       try Files.update(directory.clusterKey, to: Bytes(clusterKey))
     }
-    _ = try BootstrapClient(directory: directory, loop: loop).save(response, for: key, of: plan)
+    _ = try BootstrapClient(directory: directory, loop: loop).save(response, for: keys, of: plan)
     if let settings = ClusterSettings(response["clusterSettings"]) {
       try HostSettings(directory: directory).applyInitialSettings(settings, in: &plan)
     }

@@ -34,6 +34,18 @@ enum SettingKey {
   static func value(ofFile contents: Bytes) -> String { Hex.encode(Digest.hash(contents, .sha256)) }
 }
 
+extension ListOptions {
+  /// The keys of the cluster settings that these options change.
+  var settingKeys: [String] {
+    func keys(_ change: ListChange, _ prefix: String) -> [String] {
+      (change.added + change.removed).map { SettingKey.key(ofFlag: $0, prefix: prefix) }
+    }
+    return keys(self[.agentFlags], SettingKey.agentFlag)
+      + keys(self[.apiServerFlags], SettingKey.apiServerFlag)
+      + (self[.stubDomains].isEmpty ? [] : [SettingKey.stubDomains])
+  }
+}
+
 extension ClusterSettings {
   func limited(to roles: HostRoles) -> ClusterSettings {
     excluding(SettingKey.files.filter { !roles.contains($0.value) }.map(\.key))
@@ -42,7 +54,7 @@ extension ClusterSettings {
 
 extension ClusterPlan {
   /// The values of the settings that are not files.
-  fileprivate var settingValues: [String: String] {
+  var settingValues: [String: String] {
     var values = SettingKey.values(ofFlags: nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
       .merging(SettingKey.values(ofFlags: apiServerFlags, prefix: SettingKey.apiServerFlag)) { $1 }
     values[SettingKey.quota] = storeQuotaBytes > 0 ? "\(storeQuotaBytes)" : nil
@@ -60,8 +72,8 @@ extension ClusterPlan {
     for (key, value) in values.sorted(by: <) {
       func replaceFlags(_ flags: inout [String], prefix: String) {
         guard key.hasPrefix(bytes: prefix) else { return }
-        flags.removeAll { SettingKey.key(ofFlag: $0, prefix: prefix) == key }
-        flags += value.split(byte: "\n").map(String.init)
+        let (name, lines) = ("--" + key.dropFirst(prefix.count), value.split(byte: "\n"))
+        flags = ListChange(added: lines.map(String.init), removed: [name]).applied(to: flags)
       }
       replaceFlags(&nodeSettings.agentFlags, prefix: SettingKey.agentFlag)
       replaceFlags(&apiServerFlags, prefix: SettingKey.apiServerFlag)

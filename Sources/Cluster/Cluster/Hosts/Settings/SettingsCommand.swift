@@ -45,12 +45,12 @@ extension Command {
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    let (changes, files) = try requestedSettings(values)
-    guard !changes.isEmpty else {
+    let (lists, (changes, files)) = (try requestedLists(values), try requestedSettings(values))
+    guard !changes.isEmpty || !lists.settingKeys.isEmpty else {
       throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
     }
     return try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
-      .updateSettings(changes, files: files, waits: !values.boolean("no-wait"))
+      .updateSettings(changes, lists: lists, files: files, waits: !values.boolean("no-wait"))
   }
 
   private static let settingsUnset = Command(
@@ -61,9 +61,14 @@ extension Command {
     guard !values.operands.isEmpty else {
       throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
     }
-    let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
+    var (changes, lists): ([String: String], ListOptions) = ([:], ListOptions())
+    for operand in values.operands {
+      let namesOneEntry =
+        operand.hasPrefix(bytes: SettingKey.stubDomains + ".") || operand.contains(byte: "=")
+      if namesOneEntry { try lists.unset(operand) } else { changes[operand] = "" }
+    }
     return try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
-      .updateSettings(changes, files: [:], waits: !values.boolean("no-wait"))
+      .updateSettings(changes, lists: lists, files: [:], waits: !values.boolean("no-wait"))
   }
 
   private static let settingsRetry = Command(
@@ -72,7 +77,7 @@ extension Command {
     .forSettingsCommand("retry")
   } runOnCluster: { values, plan, directory, loop in
     try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
-      .updateSettings([:], files: [:], waits: !values.boolean("no-wait"))
+      .updateSettings([:], lists: ListOptions(), files: [:], waits: !values.boolean("no-wait"))
   }
 }
 
@@ -84,23 +89,27 @@ extension FlagSet {
   }
 }
 
-/// Validates the flags of `settings set`, and returns the values and the files by key.
-private func requestedSettings(_ values: FlagValues) throws -> ([String: String], [String: Bytes]) {
-  let agent = try ClusterOptions.validatedAgentFlags(values.repeatedValues("agent-flag"))
-  let server = try APIServerOptions.parseFlags(values) ?? []
-  guard !(agent + server).contains(where: { $0.contains(byte: "\n") }) else {
+/// Returns the changes that `settings set` makes to lists.
+private func requestedLists(_ values: FlagValues) throws -> ListOptions {
+  let lists = try ListOptions(values)
+  let flags = lists[.agentFlags].added + lists[.apiServerFlags].added
+  guard !flags.contains(where: { $0.contains(byte: "\n") }) else {
     throw InvalidFlagError("the value of a flag must not contain a line break")
   }
-  var changes = SettingKey.values(ofFlags: agent, prefix: SettingKey.agentFlag)
-    .merging(SettingKey.values(ofFlags: server, prefix: SettingKey.apiServerFlag)) { $1 }
   for name in ["node-labels", "register-with-taints"]
-  where changes[SettingKey.agentFlag + name] != nil {
+  where lists.settingKeys.contains(SettingKey.agentFlag + name) {
     throw InvalidFlagError(
       "--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
   }
-  guard changes[SettingKey.agentFlag + "node-external-ip"] == nil else {
+  guard !lists.settingKeys.contains(SettingKey.agentFlag + "node-external-ip") else {
     throw InvalidFlagError("--agent-flag: use 'keelson up --external-address' on each host instead")
   }
+  return lists
+}
+
+/// Validates the other flags of `settings set`, and returns the values and the files by key.
+private func requestedSettings(_ values: FlagValues) throws -> ([String: String], [String: Bytes]) {
+  var changes: [String: String] = [:]
   if let quota = try ClusterOptions.quotaBytes(values) { changes[SettingKey.quota] = "\(quota)" }
   if values.isGiven("proxy-mode") {
     changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
@@ -109,8 +118,6 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
     let overlay = try ProxyFlags(values: values).overlayMode()
     changes[SettingKey.overlay] = overlay == .hostRoutes ? "" : overlay.rawValue
   }
-  changes[SettingKey.stubDomains] = try values.stubDomains()?.joined(separator: ",")
-  changes[SettingKey.trustedRanges] = try ProxyFlags(values: values).trustedRanges()?.commaList
   var files: [String: Bytes] = [:]
   let fileFlags = [
     ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),
@@ -155,12 +162,16 @@ private struct SettingsCommandRunner {
     store = HostStore(try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
   }
 
-  func updateSettings(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws
-    -> Int32
-  {
+  func updateSettings(
+    _ changes: [String: String], lists: ListOptions, files: [String: Bytes], waits: Bool
+  ) async throws -> Int32 {
     let local = try HostSettings(directory: directory).values(in: plan)
     if let overlay = changes[SettingKey.overlay] { try await checkHosts(forOverlay: overlay) }
     try await store.updateSettings(keyIn: directory) { settings in
+      var (merged, changes) = (plan, changes)
+      merged.setSettingValues(settings.values)
+      try lists.apply(to: &merged)
+      for key in lists.settingKeys { changes[key] = merged.settingValues[key] ?? "" }
       for (key, value) in changes {
         guard
           !value.isEmpty || SettingKey.withDefaultValue.contains(key)

@@ -19,7 +19,7 @@ struct ClusterNetwork {
   private let serviceRanges: [IPRange]
   private let directory: ClusterDirectory
 
-  /// One network namespace, with its proxy and DNS server. Both use the identity of its first node.
+  /// One network namespace, with its proxy and DNS server. Both are named after its first node.
   struct NodeNetworkNamespace {
     /// The index of its first node among the cluster's nodes.
     let index: Int

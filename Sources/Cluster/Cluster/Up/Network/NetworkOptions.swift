@@ -6,14 +6,12 @@ import NodeNetworkCore
 /// The flags of `up` that configure the network. Nil keeps the current or default value.
 struct NetworkOptions {
   let overlay: OverlayMode?
-  let bgp: BGPFlags
+  let asNumber: UInt32?
   /// The value of `--proxy-mode`. The inner nil stands for `auto`.
   let proxyMode: ProxyMode??
   let scheduler: IPVSScheduler?
   let enforcesPolicies: Bool?
   let addsFirewallRules: Bool?
-  let stubDomains: [String]?
-  let trustedRanges: [IPRange]?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -37,23 +35,19 @@ struct NetworkOptions {
   init(_ values: FlagValues) throws(InvalidFlagError) {
     let proxy = ProxyFlags(values: values)
     overlay = values.isGiven("overlay") ? try proxy.overlayMode() : nil
-    bgp = try BGPFlags(values)
+    asNumber = try BGPFlags(values).asNumber
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.ipvsScheduler() : nil
     enforcesPolicies = values.isGiven("policy") ? try values.isOn("policy") : nil
     addsFirewallRules = try values.addsFirewallRules()
-    stubDomains = try values.stubDomains()
-    trustedRanges = try proxy.trustedRanges()
   }
 
   func apply(to plan: inout NetworkPlan) {
     if let overlay { plan.overlay = overlay }
-    bgp.apply(to: &plan.bgp)
+    if let asNumber { plan.bgp.asNumber = asNumber }
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }
     if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
-    if let stubDomains { plan.stubDomains = stubDomains }
-    if let trustedRanges { plan.trustedRanges = trustedRanges }
     if let addsFirewallRules { plan.addsFirewallRules = addsFirewallRules }
   }
 }
@@ -63,7 +57,7 @@ extension FlagSet {
     declare(
       "dns-stub-domain", .repeated,
       help: "DNS server that resolves the names in a domain for pods, as DOMAIN=ADDRESS[:PORT]; "
-        + "can be repeated; an empty value removes all")
+        + "can be repeated; keeps the other domains; an empty value removes all")
   }
 
   mutating func declareExternalAddress() {
@@ -82,12 +76,6 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func stubDomains() throws(InvalidFlagError) -> [String]? {
-    guard isGiven("dns-stub-domain") else { return nil }
-    let texts = listValue("dns-stub-domain").filter { !$0.isEmpty }
-    return try StubDomain.parseAll(texts, flag: "dns-stub-domain").map(\.description)
-  }
-
   func externalAddress() throws(InvalidFlagError) -> IPv4Address?? {
     guard isGiven("external-address") else { return nil }
     if text("external-address") == "none" { return .some(nil) }

@@ -45,6 +45,18 @@ struct ComponentFiles {
         try Self.setAccess(key, user: user.id, group: user.id, mode: 0o600)
       }
     }
+    try revokeNodeKeys(replacedBy: keys)
+  }
+
+  /// Takes a node's key away from a DNS server that has a key of its own.
+  private func revokeNodeKeys(replacedBy keys: [String]) throws(Errno) {
+    let prefix = "\(cluster.pki)/\(LeafCertificateSpec.dnsPrefix)"
+    for file in keys.compactMap({ $0.removingPrefix(prefix) }) {
+      for key in ["nodes", "clients"].map({ "\(cluster.pki)/\($0)/\(file)" })
+      where (try? Files.status(key).owner) == user.id {
+        try Self.setAccess(key, user: 0, group: 0, mode: 0o600)
+      }
+    }
   }
 
   /// Creates the files that the component writes, and gives them to its user.
