@@ -43,7 +43,7 @@ struct ClusterOptions {
     "quota-backend-bytes": [.store, .controlPlane], "agent-flag": [.node, .controlPlane],
     "dns-stub-domain": [.node, .controlPlane], "proxy-mode": [.node, .controlPlane],
     "ipvs-scheduler": [.node, .controlPlane], "bgp-peer": [.node, .controlPlane],
-    "bgp-as": [.node, .controlPlane],
+    "bgp-as": [.node, .controlPlane], "trusted-cidr": [.node, .controlPlane],
   ]
 
   /// The agent flags that `up`, `down`, `status` and `image` depend on.
@@ -65,7 +65,7 @@ struct ClusterOptions {
     flags.declare(
       "unset", .repeated,
       help: "saved entry to remove: agent-flag.NAME, apiserver-flag.NAME, dns-stub-domain.DOMAIN, "
-        + "tls-san.NAME or bgp-peer.IP; can be repeated")
+        + "tls-san.NAME, bgp-peer.IP or trusted-cidr.RANGE; can be repeated")
     declareSettings(in: &flags)
   }
 

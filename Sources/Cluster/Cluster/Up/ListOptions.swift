@@ -16,6 +16,7 @@ struct ListOptions {
     case stubDomains = "dns-stub-domain"
     case apiNames = "tls-san"
     case bgpPeers = "bgp-peer"
+    case trustedRanges = "trusted-cidr"
 
     fileprivate var entryPrefix: String {
       self == .agentFlags || self == .apiServerFlags ? "--" : ""
@@ -80,6 +81,8 @@ struct ListOptions {
     case .apiServerFlags: return try texts.map(APIServerOptions.normalizedFlag)
     case .stubDomains: return try StubDomain.parseAll(items, flag: list.rawValue).map(\.description)
     case .bgpPeers: return try BGPFlags(values).peers?.map(\.description) ?? []
+    case .trustedRanges:
+      return try ProxyFlags(values: values).trustedRanges()?.map(\.description) ?? []
     case .apiNames:
       guard let invalid = items.first(where: { !NodeStoreKeys.isValidNodeName($0) }) else {
         return items
@@ -97,6 +100,7 @@ extension ClusterPlan {
     case .stubDomains: network.stubDomains
     case .apiNames: membership?.apiNames ?? []
     case .bgpPeers: network.bgp.peers.map(\.description)
+    case .trustedRanges: network.trustedRanges.map(\.description)
     }
   }
 
@@ -106,6 +110,7 @@ extension ClusterPlan {
     case .apiServerFlags: apiServerFlags = try APIServerOptions.validated(entries)
     case .stubDomains: network.stubDomains = entries
     case .apiNames: membership?.apiNames = entries
+    case .trustedRanges: network.trustedRanges = entries.compactMap { IPRange($0) }
     case .bgpPeers:
       guard entries.count <= BGPSettings.peersMax else {
         throw InvalidFlagError("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")

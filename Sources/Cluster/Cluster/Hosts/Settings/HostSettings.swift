@@ -43,6 +43,7 @@ extension ListOptions {
     return keys(self[.agentFlags], SettingKey.agentFlag)
       + keys(self[.apiServerFlags], SettingKey.apiServerFlag)
       + (self[.stubDomains].isEmpty ? [] : [SettingKey.stubDomains])
+      + (self[.trustedRanges].isEmpty ? [] : [SettingKey.trustedRanges])
   }
 }
 

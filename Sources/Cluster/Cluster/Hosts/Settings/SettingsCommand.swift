@@ -64,7 +64,10 @@ extension Command {
     var (changes, lists): ([String: String], ListOptions) = ([:], ListOptions())
     for operand in values.operands {
       let namesOneEntry =
-        operand.hasPrefix(bytes: SettingKey.stubDomains + ".") || operand.contains(byte: "=")
+        operand.contains(byte: "=")
+        || [SettingKey.stubDomains, SettingKey.trustedRanges].contains {
+          operand.hasPrefix(bytes: $0 + ".")
+        }
       if namesOneEntry { try lists.unset(operand) } else { changes[operand] = "" }
     }
     return try await SettingsCommandRunner(plan: plan, directory: directory, loop: loop)
