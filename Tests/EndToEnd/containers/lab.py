@@ -156,9 +156,10 @@ class Cluster:
     def __exit__(self, *_):
         if os.path.exists(f"{self.folder}/cluster.json"):
             self.down(*PURGE)
-        # The files that a test wrote are kept.
-        left = [path for pattern in ("cluster.json", "store/*/*", "nodes/*/pods", "nodes/*/volumes/pvc-*", "pki/**/*.key")
-                for path in glob.glob(f"{self.folder}/{pattern}", recursive=True)]
+        # A purge keeps the files that a test wrote, and the directories that contain them.
+        patterns = ("cluster.json", "client.json", "kubeconfig", "run", "store", "history", "images", "addons", "previous",
+                    "logs/*", "pki/*", "nodes/*/pods", "nodes/*/volumes/pvc-*")
+        left = [path for pattern in patterns for path in glob.glob(f"{self.folder}/{pattern}")]
         assert not left, f"left after the purge: {left}"
 
     def up(self, *flags):

@@ -133,7 +133,7 @@ public struct ClusterLayout: Sendable {
   ]
   private static let previousFiles: Set = ["keelson", "processes.json", "successor"]
   private static let pkiDirectories: Set = [
-    "addons", "agents", "api", "clients", "hosts", "members", "nodes",
+    "addons", "agents", "api", "clients", "dns", "hosts", "members", "nodes",
   ]
   private static let authorities: Set = [
     "agent-ca", "api-ca", "ca", "client-ca", "node-ca", "peer-ca",
@@ -150,7 +150,7 @@ public struct ClusterLayout: Sendable {
     "replacement.lock", "reserved-space", "restore-conflict.json", "restore.db", "restore.json",
     "restore.key", "restored-volumes", "restored-volumes.lock", "root", "sidecars.json",
     "sidecars.json.lock", "status", "stopped-store", "store-created", "supervise.heartbeat",
-    "supervise.lock", "up.lock",
+    "supervise.lock", "up.lock", "version",
   ]
 }
 
