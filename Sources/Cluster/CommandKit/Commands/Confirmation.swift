@@ -33,11 +33,7 @@ extension FlagValues {
 }
 
 /// Prints a warning, and returns whether the user at the terminal wants to continue.
-func isConfirmedByUser(_ warning: String) -> Bool {
+private func isConfirmedByUser(_ warning: String) -> Bool {
   write(escapingControlCharacters("Warning: \(warning).\nContinue? [y/N] "), to: .error)
-  // The standard input may be a pipe with manifests.
-  let line =
-    StandardStream.input.isTerminal
-    ? readLine() : try? Files.open("/dev/tty", .read).read(64).text.removingSuffix("\n")
-  return ["y", "yes"].contains(line?.lowercased())
+  return ["y", "yes"].contains(readLine()?.lowercased())
 }
