@@ -28,7 +28,7 @@ extension NFTStatement {
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
     case .destinationIsLocal: [.loadAddressType(of: .destination), .isLocalRoute]
     case .sourceIsLocal: [.loadAddressType(of: .source), .isLocalRoute]
-    case .hasReversePath: [.loadReversePathExists, .compare(.equal, UInt8(1))]
+    case .hasReversePath: [.loadReversePathExists, .compare(.equal, UInt32(1))]
     case .destinationIsTranslated:
       [.connectionStatus, .mask(NFTExpression.destinationNATStatus), .compare(.unequal, UInt32(0))]
     case .inputInterface(let name): [.loadMeta(.inputName, into: 0), .matchesName(name)]
