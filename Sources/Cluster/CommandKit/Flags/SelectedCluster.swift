@@ -19,6 +19,8 @@ public struct SelectedCluster: Sendable {
   /// The API server and the credentials, or nil for a store that has none.
   public private(set) var context: KubeconfigContext?
   public private(set) var store: Store?
+  /// The cluster's directory, if it is on this host and the user is its administrator.
+  public private(set) var directory: ClusterDirectory?
   /// The descriptions of this cluster and of another that the environment names too.
   private var conflict: (selected: String, other: String)?
 
@@ -30,11 +32,6 @@ public struct SelectedCluster: Sendable {
 
   /// The namespace of commands without `--namespace`.
   public var namespace: String { context?.namespace ?? "default" }
-
-  /// The cluster's directory, if it is on this host and the user is its administrator.
-  public var directory: ClusterDirectory? {
-    if case .directory(let directory) = store { directory } else { nil }
-  }
 
   public init(_ values: FlagValues) throws {
     let flags = Self.kubeconfigFlags.filter { values.source(of: $0) == .commandLine }
@@ -65,6 +62,7 @@ public struct SelectedCluster: Sendable {
     } else {
       try selectFromEnvironment(user, local)
     }
+    if context.map(local.isAdministrator) == true { directory = local.directory }
   }
 
   private mutating func selectFromEnvironment(_ user: UserKubeconfig, _ local: LocalCluster) throws
@@ -105,6 +103,7 @@ public struct SelectedCluster: Sendable {
     try local.requireAdministrator()
     context = try local.context()
     store = local.store
+    directory = local.directory
   }
 
   // MARK: - Conflicts

@@ -34,8 +34,8 @@ extension Command {
     ObjectCommand.run(flags, arguments) { values, client, loop in
       guard let store = client.store else {
         throw ObjectCommandError(
-          "error: this command needs the cluster's store; run it on a control plane host, with "
-            + "--dir or the administrator's kubeconfig")
+          "error: this command needs the cluster's store; run it on a control plane host, "
+            + "with --dir")
       }
       return try await NetworkCheckRunner(client: client, access: store, values: values, loop: loop)
         .run()
