@@ -31,7 +31,7 @@ struct AutoCompactor {
     var mayCompact: Bool
     var sizeBytes: UInt64 = 0
     var quotaBytes = UInt64.max
-    /// Whether the NOSPACE alarm is active.
+    /// Whether the quota has caused a NOSPACE alarm. A client can also raise one at any size.
     var isFull = false
   }
 

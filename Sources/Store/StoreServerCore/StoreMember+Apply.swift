@@ -187,7 +187,7 @@ extension StoreMember {
       mayCompact: clusterClock != nil && !systemProposals.isPending(.compaction, pendingWrites)
         && !keySpace.hasAlarm(.corrupt),
       sizeBytes: keySpace.sizeBytes, quotaBytes: configuration.limits.quotaBytes,
-      isFull: keySpace.hasAlarm(.nospace))
+      isFull: keySpace.hasAlarm(.nospace) && isNearQuota)
     guard let revision = autoCompaction.revisionToCompact(at: now.instant, status) else { return }
     output.report(.autoCompactionStarted(revision: revision))
     proposeSystemWrite(

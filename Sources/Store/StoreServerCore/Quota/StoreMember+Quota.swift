@@ -19,7 +19,7 @@ extension StoreMember {
   var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
 
   /// Whether less than 5 % of the quota is free, or less than the largest request needs.
-  private var isNearQuota: Bool {
+  var isNearQuota: Bool {
     let limits = configuration.limits
     let margin = max(
       limits.quotaBytes / 20, min(UInt64(limits.requestBytesMax), limits.quotaBytes / 2))
