@@ -146,6 +146,12 @@ final class PodPrerequisiteExecutor {
     switch command {
     case .host(let step): run(step, in: directory) { respond(.host($0)) }
     case .image(let container, let request):
+      // The pull would fail too, with a less useful reason.
+      if Machine.userID != 0, case .failure(let error) = findOCIRuntime() {
+        return loop.submitLocally {
+          respond(.image(container: container, request, .failed(error.message)))
+        }
+      }
       images.ensureImage(
         request, holder: directory.path,
         progress: { respond(.pulling(container: container, request, $0)) },
