@@ -22,7 +22,7 @@ import Testing
 
   @Test(arguments: [
     ("", "\n  dashboard "), ("--help", "\n  dashboard "),
-    ("up -h", "\nExamples:\n  keelson up "), ("page --help", "Usage: keelson dashboard"),
+    ("up -h", "\nExamples:\n  keelson up "), ("dashboard --help", "Usage: keelson dashboard"),
     ("supervisor-template --help", "Usage: keelson supervisor-template"),
     ("store lease --help", "Usage: keelson store lease <command>"),
     ("help store snapshot save", "Usage: keelson store snapshot save"),

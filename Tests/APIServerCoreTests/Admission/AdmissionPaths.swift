@@ -17,7 +17,7 @@ enum AdmissionPath: CaseIterable, Sendable {
   case user
   /// A reconciler's intent, committed from its own informers.
   case controller
-  /// `keelson apply`, which uses no API server and sees only the objects that it reads.
+  /// The prediction of `keelson apply` and `keelson plan`, which see only the objects they read.
   case command
 }
 
@@ -157,7 +157,7 @@ struct AdmissionCluster {
       of: ManifestApplyPlanner.keysToRead(of: reader.manifests),
       below: application.admissionScopes(of: reader.manifests).map {
         KeyCollection.objects($0.kind).prefix
-      })
+      } + [KeyCollection.allocations.prefix])
     do throws(ManifestFailure) {
       for manifest in reader.manifests {
         let change = try application.computeWrite(for: manifest, in: read, context: &context)

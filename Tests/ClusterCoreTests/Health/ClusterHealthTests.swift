@@ -124,6 +124,7 @@ extension HealthSnapshot {
 
   @Test mutating func `a worker that refuses connections has no host agent`() {
     snapshot.hosts[3].response = .refused
+    snapshot.hosts[3].nodes[0].version = "1.4.0"
     #expect(snapshot.ids == ["HostAgentDown"])
   }
 

@@ -46,7 +46,7 @@ import Testing
     #expect(try permissions(of: path) == 0o600)
   }
 
-  @Test func `merging a kubeconfig keeps other entries, unknown fields and the file mode`() throws {
+  @Test func `merging a kubeconfig keeps other entries and fields, and makes it private`() throws {
     let original = text("work", port: 1, ca: "w") + "extensions: [{name: a, extension: {b: '1'}}]\n"
     try write(original, to: path)
     try Files.setMode(path, 0o640)
@@ -55,7 +55,7 @@ import Testing
       #expect(names(list, in: after) == ["work", "keelson"] && after[list]?[0] == before[list]?[0])
     }
     #expect(after["extensions"] == [["name": "a", "extension": ["b": "1"]]])
-    #expect(try after["current-context"] == "keelson" && permissions(of: path) == 0o640)
+    #expect(try after["current-context"] == "keelson" && permissions(of: path) == 0o600)
   }
 
   @Test func `each additional cluster gets a numbered name and keeps its own credentials`() throws {

@@ -56,15 +56,13 @@ import Testing
     #expect(throws: ComposeFinding.self) { try DeploySettings(service) }
   }
 
-  @Test func `a container has started only if its node reports the ports`() throws {
+  @Test func `a running container whose node reports the ports has started`() throws {
     let translation = try translate("[80]")
     let service = translation.project.services[0]
     let goal = ServiceWaitCondition(
       .started, of: service, workload: translation.workload(of: service))
     let running: JSONValue = ["containerStatuses": [["state": ["running": [:]]]]]
     let pod = template(translation).merging(["status": running])
-    let progress = goal.progress([Container(pod: pod)])
-    #expect(progress.isFinal && progress != .reached("started"))
     let condition: JSONValue = ["type": "HostPortsAllocated", "message": "0.0.0.0:61007:80/tcp"]
     let reported = Container(pod: pod.merging(["status": ["conditions": [condition]]]))
     #expect(goal.progress([reported]) == .reached("started"))

@@ -48,7 +48,7 @@ extension Conformance {
       #expect(try await !keelson.run(["hosts", "--help"]).output.contains("__report"))
       for (words, expected) in [
         ("supervisor-template --help", "Usage: keelson supervisor-template"),
-        ("page --help", "Usage: keelson dashboard"),
+        ("dashboard --help", "Usage: keelson dashboard"),
         ("help store snapshot save", "Usage: keelson store snapshot save"),
         ("help --search high availability", "Manual pages:\n  keelson help hosts "),
         ("help --search force-new-cluster", "\n  keelson up "),

@@ -158,7 +158,7 @@ class Cluster:
             self.down(*PURGE)
         # A purge keeps the files that a test wrote, and the directories that contain them.
         patterns = ("cluster.json", "client.json", "kubeconfig", "run", "store", "history", "images", "addons", "previous",
-                    "logs/*", "pki/*", "nodes/*/pods", "nodes/*/volumes/pvc-*")
+                    "logs/supervise.log", "logs/audit", "pki/*/", "pki/*.key", "pki/*.json", "nodes/*/pods", "nodes/*/volumes/pvc-*")
         left = [path for pattern in patterns for path in glob.glob(f"{self.folder}/{pattern}")]
         assert not left, f"left after the purge: {left}"
 

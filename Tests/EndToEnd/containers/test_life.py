@@ -149,6 +149,8 @@ class FullDisk(lab.Case):
         with open(f"{node}/lease") as file:
             lease = file.read()
         lab.run("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", node)
+        self.addClassCleanup(lab.run, "umount", "--lazy", node)
+        self.addClassCleanup(self.cluster.down, "--grace-period=0s")
         with open(f"{node}/lease", "w") as file:
             file.write(lease)
         self.cluster.up("--runtime", "containers")

@@ -117,10 +117,10 @@ class Routed(Case):
     def test_the_hosts_loopback_stays_its_own(self):
         self.stray.lead_loopback_to(GATEWAY)
         OUTSIDE.lead_loopback_to(HOST.address)
-        for client, server, number in (self.stray, HOST, 7), (OUTSIDE, self.server, 8004):
+        for client, server, number, allowed in (self.stray, HOST, 7, 7), (OUTSIDE, self.server, 8004, 8001):
             with server.socket(UDP, 7) as listener, client.socket(UDP) as sender:
                 sender.sendto(b"by loopback", ("127.0.0.1", number))
-                sender.sendto(b"directly", (server.address, 7))
+                sender.sendto(b"directly", (HOST.address, allowed))
                 self.assertEqual(listener.recv(100), b"directly")
 
     def test_a_pod_sends_only_under_its_own_address(self):

@@ -64,6 +64,8 @@ class OneNode(NodeCase):
         for folder in cls.node / "images", cls.images:
             folder.mkdir(exist_ok=True)
         lab.run("mount", "--bind", str(cls.node / "images"), str(cls.images))
+        cls.addClassCleanup(lab.run, "umount", "--lazy", str(cls.images), str(cls.node))
+        cls.addClassCleanup(cls.cluster.down, "--grace-period=0s")
         cls.cluster.up()
 
     def setUp(self):

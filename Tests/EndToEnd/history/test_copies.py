@@ -39,7 +39,7 @@ class TwoServers(CopyCase):
     flags = ("--runtime", "process", "--api-servers", "2")
 
     def test_an_outage_and_a_lost_disk_are_filled_from_the_other_server(self):
-        complete = ([("deleted", "kubernetes-admin"), ("created", "kubernetes-admin")], [])
+        complete = ([("deleted", "root"), ("created", "kubernetes-admin")], [])
         self.miss_deletion("copied")
         lab.until(lambda: self.authors("copied") == complete, lambda: self.authors("copied"))
         self.restart(shutil.rmtree)

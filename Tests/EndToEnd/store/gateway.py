@@ -164,7 +164,7 @@ class Streams(GatewayCase):
     def test_a_disconnect_or_a_timeout_ends_an_idle_watch(self):
         member = self.single()
         with socket.create_connection(("127.0.0.1", int(member.client.rsplit(":", 1)[1]))) as client:
-            client.sendall(b"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n")
+            client.sendall(b"POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n")
         self.await_ended(member, "Watch", "Canceled")
         _, stream = self.watch(member, "a", {"Grpc-Timeout": "2S"})
         self.assertEqual([chunk["error"]["code"] for chunk in stream], [4])

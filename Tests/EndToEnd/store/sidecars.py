@@ -274,7 +274,7 @@ class Sidecars(unittest.TestCase):
             if re.fullmatch(r"s\d", name):
                 os.kill(pid, signal.SIGSTOP)
                 self.addCleanup(os.kill, pid, signal.SIGCONT)
-        self.assertRegex(user.keelson("status", check=False).stdout, r"(?m)^scheduler .*unknown")
+        self.assertRegex(user.keelson("status", check=False).stdout, r"(?m)^ *scheduler .*unknown")
 
     def test_a_damaged_record_of_the_sidecars_is_reported(self):
         user = self.user
@@ -332,12 +332,14 @@ class Sidecars(unittest.TestCase):
         for key in "/nodes/n1/desired/pods/x", "/nodes/n1/grants/registry/secrets/actual/heartbeat":
             self.assertEqual(attempt("put", key, "{}").stdout, "OK\n")
 
-    def test_get_lists_the_readable_objects_and_warns_of_the_rest(self):
+    def test_get_names_an_unreadable_object_until_it_is_deleted(self):
         self.user.put("/registry/deployments/default/web", DEPLOYMENT)
         self.user.put("/registry/deployments/default/j", "x")
-        done = self.user.keelson("get", "deploy", "-o", "name")
-        self.assertEqual(done.stdout, "deployment.apps/web\n")
-        self.assertRegex(done.stderr, r'^Warning: .*"/registry/deployments/default/j": its value is not valid JSON')
+        failed = self.user.keelson("get", "deploy", "-o", "name", check=False)
+        self.assertEqual((failed.returncode, failed.stdout), (1, ""))
+        self.assertIn("/registry/deployments/default/j (line 1, column 1", failed.stderr)
+        self.user.keelson("delete", "deploy", "j")
+        self.assertEqual(self.user.keelson("get", "deploy", "-o", "name").stdout, "deployment.apps/web\n")
 
     def test_binary_records_are_decoded_only_for_people(self):
         user = self.user

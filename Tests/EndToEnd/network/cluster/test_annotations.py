@@ -88,9 +88,9 @@ class Annotations(AnnotationCase):
         self.await_answer(503, "shop.test", path="/admin")
 
     def test_a_password_is_not_requested_over_http_on_a_host_with_tls(self):
-        self.secret("users", {"auth": encoded(lab.run(lab.need("htpasswd", "apache2-utils"), "-nbs", "ann", "a").stdout)})
+        self.secret("logins", {"auth": encoded(lab.run(lab.need("htpasswd", "apache2-utils"), "-nbs", "ann", "a").stdout)})
         self.secret("wild", web.Certificate("*.shop.test").data)
-        basic = {NGINX + "auth-type": "basic", NGINX + "auth-secret": "users"}
+        basic = {NGINX + "auth-type": "basic", NGINX + "auth-secret": "logins"}
         self.ingress("own", rule("own.shop.test", "a"), annotations=basic, tls=[{"hosts": ["*.shop.test"], "secretName": "wild"}])
         self.ingress("other", rule("other.shop.test", "a"), rule("plain.test", "a"), annotations=basic)
         for host in "own.shop.test", "other.shop.test":
