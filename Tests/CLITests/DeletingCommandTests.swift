@@ -4,7 +4,7 @@ import Testing
 
 @testable import CLI
 
-/// What each command can do to a claim's data, a backup, a key that backups need, or a file that
+/// The effect of each command on a claim's data, a backup, a key that backups need, or a file that
 /// Keelson did not write. `hosts/test_deletions.py` runs the commands of the first two lists.
 @Suite struct `Commands that can delete` {
   /// These can destroy data, and need a terminal or `--yes` to do so.

@@ -10,7 +10,7 @@ extension KubeconfigContext {
     }
   }
 
-  /// Of several files, missing ones are skipped, as in kubectl.
+  /// Reads the files. If at least one exists, missing ones are skipped, as in kubectl.
   public static func read(_ paths: [String]) throws -> [File] {
     let existing = paths.filter(Files.exists)
     return try (existing.isEmpty ? paths : existing).map {

@@ -1,6 +1,6 @@
 import Base
 
-/// What the deletion of a cluster removes from its directory, and what it keeps.
+/// The entries that the deletion of a cluster removes from its directory, and those that it keeps.
 public struct PurgePlan: Sendable {
   /// A path that is relative to the cluster directory.
   public struct Entry: Hashable, Sendable {

@@ -1,8 +1,7 @@
 public import Base
 import JSON
 
-/// What one component needs from the host filter for one IP family. The filter is the union of all
-/// components' requests.
+/// One component's part of the host filter for one IP family. The filter is the union of all parts.
 public struct HostFilterRequest: Equatable, Sendable {
   /// The pod ranges. They are both protected destinations and allowed sources.
   public var podRanges: [IPRange] = []
