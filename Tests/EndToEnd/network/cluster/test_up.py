@@ -129,10 +129,14 @@ class EmptyHost(unittest.TestCase):
         resolver = Path(lab.SCRATCH, "loopback-resolv.conf")
         resolver.write_text("nameserver 127.0.0.53\n")
         cluster = lab.Cluster()
+        earlier = set(Path("/run").glob("keelson-filter-*"))
         with isolation.another_network():
             cluster.up("--nodes=2", "--node-cidr=10.7.0.0/24", "--overlay=vxlan",
                        "--proxy-mode=nftables", f"--agent-flag=resolv-conf={resolver}")
             self.cut_power(cluster)
+        # A reboot empties /run.
+        for path in set(Path("/run").glob("keelson-filter-*")) - earlier:
+            shutil.rmtree(path)
         with cluster:
             second = node(cluster, 2)
             self.assertEqual(second.ip("route show default")[0]["gateway"], "10.7.0.1")
