@@ -152,7 +152,7 @@ class Security(Reporting):
         groups = {"supplementalGroups": [4000], "fsGroup": 2000}
         cls.create(
             lab.pod("walls", containers=[
-                secured("usual", "linux32 -R true"),
+                secured("usual"), secured("unconfined", "linux32 -R true", seccompProfile={"type": "Unconfined"}),
                 secured("few", allowPrivilegeEscalation=False,
                         capabilities={"drop": ["ALL"], "add": ["NET_ADMIN"]}),
                 secured("privileged", privileged=True),
@@ -203,7 +203,8 @@ class Security(Reporting):
         self.assertEqual(privileged["masks"], "")
 
     def test_seccomp(self):
-        self.expect("walls", "usual", Seccomp="0", answer="")
+        self.expect("walls", "usual", Seccomp="2")
+        self.expect("walls", "unconfined", Seccomp="0", answer="")
         self.assertRegex(self.report("walls", "default")["answer"], "personality.*not implemented")
         self.assertRegex(self.report("walls", "local")["answer"], "No space left on device")
 

@@ -6,7 +6,7 @@ extension FlagSet {
     "admission-control-config-file", "anonymous-auth",
     "authorization-config", "authorization-mode", "authorization-policy-file",
     "authorization-webhook-config-file", "client-crl-file", "enable-admission-plugins",
-    "encryption-provider-config", "seccomp-default", "service-account-max-token-expiration",
+    "encryption-provider-config", "service-account-max-token-expiration",
   ]
   /// Flags of kube-apiserver and the kubelet that Keelson lacks, and that restrict access only when
   /// set to false.

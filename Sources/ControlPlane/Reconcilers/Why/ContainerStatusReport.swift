@@ -64,12 +64,17 @@ struct ContainerStatusReport {
     }
   }
 
+  /// The exit code after SIGSYS.
+  private static let seccompExitCode: Int64 = 159
+
   var suggestion: String {
     switch exit?.reason {
     case "OOMKilled": "give it more memory"
     case "StartError" where exit?.message.contains(bytes: "cgroup") == true:
       "check that the pod's container runtime supports the node's cgroups"
     case "StartError": "correct its command"
+    case _ where exit?.exitCode == Self.seccompExitCode:
+      "the seccomp profile kills 32-bit programs; see 'keelson help containers'"
     case _ where exit?.exitCode == 0: "use a Job for a task that runs to completion"
     default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(status.name)'"
     }

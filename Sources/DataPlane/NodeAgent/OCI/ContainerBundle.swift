@@ -20,8 +20,6 @@ struct ContainerBundle: Sendable {
   private let directory: PodDirectory
   private let container: String
 
-  private static let defaultProfile = "/usr/share/containers/seccomp.json"
-
   init(_ directory: PodDirectory, container: String) {
     self.directory = directory
     self.container = container
@@ -125,27 +123,18 @@ struct ContainerBundle: Sendable {
     -> SeccompProfile?
   {
     switch security.seccomp {
-    case .unconfined: nil
+    case .unconfined: return nil
     case .runtimeDefault, .localhost(SeccompProfile.buildsName):
-      try Self.readSeccompProfile(
-        at: Self.defaultProfile, hint: " (on Debian, install golang-github-containers-common)"
-      )
-      .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
+      return SeccompProfile(
+        defaultFor: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      try Self.readSeccompProfile(
-        at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
+      let file = "\(NodeDirectory(containing: directory).path)/seccomp/\(name)"
+      let bytes = try mapErrnoToHostFailure(to: "load the seccomp profile \(file)") {
+        () throws(Errno) in
+        try Files.read(file)
+      }
+      return try SeccompProfile(bytes, path: file)
     }
-  }
-
-  private static func readSeccompProfile(at file: String, hint: String = "")
-    throws(HostOperationError)
-    -> SeccompProfile
-  {
-    let bytes = try mapErrnoToHostFailure(to: "load the seccomp profile \(file)\(hint)") {
-      () throws(Errno) in
-      try Files.read(file)
-    }
-    return try SeccompProfile(bytes, path: file)
   }
 
   // MARK: - Files

@@ -49,7 +49,8 @@ extension ContainerSecurityContext {
     }
     capabilities = try own["capabilities"].readCapabilities()
     masksKernelFiles = try own.hasDefaultValue("procMount", "Default", over: "Unmasked")
-    seccomp = try effectiveField("seccompProfile").readSecurityProfile()
+    seccomp =
+      try effectiveField("seccompProfile").ifPresent?.readSecurityProfile() ?? .runtimeDefault
     appArmor = try effectiveField("appArmorProfile").readSecurityProfile()
     // The types `spc_t` and `unconfined_t` request an unconfined container, which needs no label.
     let seLinux = CoreV1.SELinuxOptions(effectiveField("seLinuxOptions"))

@@ -1,8 +1,7 @@
 import Base
 import JSON
 
-/// Derives `RuntimeDefault` from the distribution's profile. That is written for Podman, and allows
-/// system calls that containerd's default denies.
+/// The profile `RuntimeDefault`, which denies what the default profile of containerd denies.
 extension SeccompProfile {
   /// The built-in `Localhost` profile for image builds, which also allows namespaces and mounts.
   public static let buildsName = "keelson.dev/builds"
@@ -12,42 +11,57 @@ extension SeccompProfile {
     open_tree_attr fsconfig fsmount fsopen fspick
     """
 
+  private static let deniedCalls = """
+    add_key io_uring_enter io_uring_register io_uring_setup kexec_file_load kexec_load keyctl \
+    migrate_pages move_pages request_key swapoff swapon sysfs uselib userfaultfd ustat
+    """
+
   /// System calls that are allowed only with one of the listed capabilities.
   private static let restrictions: [(calls: String, capabilities: [String])] = [
-    ("add_key keyctl request_key io_uring_enter io_uring_register io_uring_setup", []),
+    (deniedCalls, []), ("acct", ["SYS_PACCT"]), ("bpf", ["SYS_ADMIN", "BPF"]),
+    ("chroot", ["SYS_CHROOT"]), ("clock_settime settimeofday", ["SYS_TIME"]),
+    ("delete_module finit_module init_module", ["SYS_MODULE"]),
+    ("fanotify_init quotactl quotactl_fd setdomainname sethostname", ["SYS_ADMIN"]),
     ("get_mempolicy mbind set_mempolicy set_mempolicy_home_node", ["SYS_NICE"]),
-    ("pidfd_getfd", ["SYS_PTRACE"]), ("reboot", ["SYS_BOOT"]), ("syslog", ["SYS_ADMIN", "SYSLOG"]),
-    ("fanotify_init sethostname setdomainname", ["SYS_ADMIN"]),
+    ("ioperm iopl", ["SYS_RAWIO"]), ("kcmp pidfd_getfd process_madvise", ["SYS_PTRACE"]),
+    ("open_by_handle_at", ["DAC_READ_SEARCH"]), ("perf_event_open", ["SYS_ADMIN", "PERFMON"]),
+    ("reboot", ["SYS_BOOT"]), ("syslog", ["SYS_ADMIN", "SYSLOG"]), ("vhangup", ["SYS_TTY_CONFIG"]),
   ]
+
+  /// The arguments of personality(2) that keep address space randomization: PER_LINUX and
+  /// PER_LINUX32, each also with UNAME26, and the query.
+  private static let personalities: [Int64] = [0, 8, 0x2_0000, 0x2_0008, 0xFFFF_FFFF]
 
   /// The CLONE_NEW* flags of clone(2).
   private static let namespaceFlags: Int64 = 0x7E02_0000
 
-  /// The profile without the calls that containerd denies to a container with these settings.
-  public func restricted(for security: ContainerSecurityContext, allowsNamespaces: Bool)
-    -> SeccompProfile
-  {
-    var restrictions = Self.restrictions
-    if !allowsNamespaces {
-      restrictions += [(Self.namespaceCalls, ["SYS_ADMIN"]), ("pivot_root", [])]
+  /// Creates the default profile for a container with these settings. A call that the profile does
+  /// not name fails with ENOSYS, so that the C library falls back to an older one.
+  ///
+  /// The profile has no 32-bit architecture, because a filter cannot read the address family that
+  /// a program passes to socketcall(2).
+  public init(defaultFor security: ContainerSecurityContext, allowsNamespaces: Bool) {
+    var groups = Self.restrictions.map {
+      ($0.calls, $0.capabilities.contains(where: security.capabilities.containsCapability))
     }
-    let denied = restrictions.filter {
-      !$0.capabilities.contains(where: security.capabilities.containsCapability)
+    let createsNamespaces =
+      allowsNamespaces || security.capabilities.containsCapability("SYS_ADMIN")
+    groups += [
+      (Self.unrestrictedCalls, true), (Self.namespaceCalls, createsNamespaces),
+      ("pivot_root", allowsNamespaces),
+    ]
+    func calls(allowed: Bool) -> [String] {
+      groups.filter { $0.1 == allowed }.flatMap { $0.0.split(byte: " ").map(String.init) }
     }
-    .flatMap { $0.calls.split(byte: " ").map(String.init) }
-    let replaced = Set(denied + ["socket"])
-    var rules = (members["syscalls"]?.array ?? []).compactMap { rule -> JSONValue? in
-      let names = (rule["names"]?.stringElements ?? []).filter { !replaced.contains($0) }
-      guard var rule = rule.object, !names.isEmpty else { return nil }
-      rule["names"] = .strings(names)
-      return .object(rule)
-    }
-    rules.append(Self.makeRule(denied.filter { $0 != "clone" && $0 != "clone3" }, errno: 1))
-    rules += Self.socketRules
-    if replaced.contains("clone") { rules += Self.cloneRules }
-    var profile = self
-    profile.members["syscalls"] = .array(rules)
-    return profile
+    var rules = [
+      Self.makeRule(calls(allowed: true)),
+      Self.makeRule(calls(allowed: false).filter { $0 != "clone" && $0 != "clone3" }, errno: 1),
+    ]
+    rules += Self.personalities.map { Self.makeRule(["personality"], where: ("EQ", $0, 0)) }
+    rules += Self.socketRules + (createsNamespaces ? [] : Self.cloneRules)
+    members = JSONObject()
+    (members["defaultAction"], members["defaultErrnoRet"]) = ("SCMP_ACT_ERRNO", 38)
+    members["syscalls"] = .array(rules)
   }
 
   /// The rules that allow every address family except AF_ALG (38) and AF_VSOCK (40). The kernel
