@@ -21,20 +21,18 @@ enum ReservedHostPorts {
     let key = ObjectKey(
       .configMap, namespace: ReservedPorts.namespace,
       name: ReservedPorts.namePrefix + (plan.membership?.host.name ?? "local"))
-    let view = try await access.readView(of: [key, ObjectKey(.namespace, name: key.namespace)])
-    var json = view[key]?.json ?? JSONObject()
-    json.editMember("metadata") {
-      ($0["name"], $0["namespace"]) = (.string(key.name), .string(key.namespace))
-    }
-    json["data"] = .object(ports(of: plan, in: store.directory))
-    if json != view[key]?.json {
+    // A write also conflicts with a change of the namespace, such as its first labels.
+    while true {
+      let view = try await access.readView(of: [key, ObjectKey(.namespace, name: key.namespace)])
+      var json = view[key]?.json ?? JSONObject()
+      json.editMember("metadata") {
+        ($0["name"], $0["namespace"]) = (.string(key.name), .string(key.namespace))
+      }
+      json["data"] = .object(ports(of: plan, in: store.directory))
+      guard json != view[key]?.json else { break }
       let intent: WriteIntent =
         view[key].map { .update(from: $0, to: json) } ?? .create(.configMap, json)
-      guard try await access.commit(WriteStep([intent]), in: view) else {
-        throw CommandError(
-          "cannot record this host's ports: another client changed the ConfigMap \(key.name)",
-          advice: "run the command again")
-      }
+      if try await access.commit(WriteStep([intent]), in: view) { break }
     }
     await access.client.close()
   }
