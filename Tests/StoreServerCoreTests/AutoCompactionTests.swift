@@ -52,12 +52,14 @@ private struct CompactionDriver {
 }
 
 @Suite struct `Automatic compaction policies` {
-  @Test(arguments: [0, 500_000, 900_000] as [UInt64], 1...3 as ClosedRange<UInt64>)
+  @Test(arguments: [0, 500_000, 900_000] as [UInt64], 1...6 as ClosedRange<UInt64>)
   func `by default, rewrites never fill the quota, and recent history stays`(
     liveBytes: UInt64, seed: UInt64
   ) {
     var (random, quota) = (PRNG(seed: seed), UInt64(1_000_000))
-    var compactor = AutoCompactor(.whenSpaceIsLow, at: CompactionDriver.start)
+    var compactor = AutoCompactor(
+      seed % 2 == 0 ? .bounded(retention: .seconds(300)) : .whenSpaceIsLow,
+      at: CompactionDriver.start)
     var status = AutoCompactor.Status(revision: 1, compactRevision: 0, mayCompact: true)
     (status.sizeBytes, status.quotaBytes) = (liveBytes, quota)
     // The size of each revision after the last compaction.
@@ -86,8 +88,12 @@ private struct CompactionDriver {
 
   /// etcd, Documentation/op-guide/maintenance, "Auto Compaction": under an hour it waits for one
   /// retention, then compacts once per retention, to the revision of one retention ago.
-  @Test func `a retention under an hour compacts once per retention period`() {
-    var driver = CompactionDriver(.periodic(retention: .seconds(300)))
+  @Test(
+    arguments: [.periodic(retention: .seconds(300)), .bounded(retention: .seconds(300))]
+      as [AutoCompactionPolicy])
+  func `a retention under an hour compacts once per retention period`(policy: AutoCompactionPolicy)
+  {
+    var driver = CompactionDriver(policy)
     // The revision is 1 at the first tick and grows by one per tick, so it is s at second s.
     driver.run(until: .seconds(1600), tick: .seconds(1))
     // The first sample is taken at second 1, and later ones every 30 s.

@@ -72,6 +72,10 @@ import Testing
         "--auto-compaction-mode periodic --auto-compaction-retention 1h30m",
         .periodic(retention: .seconds(5400))
       ),
+      (
+        "--auto-compaction-mode bounded --auto-compaction-retention 5m",
+        .bounded(retention: .seconds(300))
+      ),
       ("--auto-compaction-mode revision --auto-compaction-retention 1000", .revisions(1000)),
       ("--auto-compaction-mode revision --auto-compaction-retention 0", .off),
     ]

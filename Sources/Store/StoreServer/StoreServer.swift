@@ -362,7 +362,7 @@ final class StoreServer: PeerTransportDelegate {
       logger.info(
         "starting auto compaction to free space; --auto-compaction-retention=0 keeps all history",
         ["revision": revision])
-    case .periodic(let retention):
+    case .periodic(let retention), .bounded(let retention):
       logger.info(
         "starting auto periodic compaction",
         ["revision": revision, "compact-period": "\(retention)"])

@@ -11,8 +11,17 @@ public enum AutoCompactionPolicy: Equatable, Sendable {
   /// Keeps the history of the last `retention`, which must be positive. Compacts once per retention
   /// period, and at least once an hour.
   case periodic(retention: Duration)
+  /// Like `periodic`, but compacts earlier where `whenSpaceIsLow` would. etcd has no such policy.
+  case bounded(retention: Duration)
   /// Keeps this number of the latest revisions, at least one. Compacts every five minutes.
   case revisions(Int64)
+
+  var freesSpace: Bool {
+    switch self {
+    case .whenSpaceIsLow, .bounded: true
+    case .off, .periodic, .revisions: false
+    }
+  }
 }
 
 /// Decides when to compact and to which revision, like etcd's v3compactor.
@@ -55,6 +64,7 @@ struct AutoCompactor {
   /// The last proposed compaction, until it is known to be applied.
   private var proposed: (at: Instant, revision: Int64)?
 
+  private var nextAttemptIfFull: Instant
   /// The smallest size since the compaction to `compactRevision`.
   private var baseline: (bytes: UInt64, compactRevision: Int64) = (.max, 0)
   /// The last revision at which the store had grown by less than half of what it may.
@@ -63,10 +73,10 @@ struct AutoCompactor {
   var sampleCount: Int { samples.count }
 
   init(_ policy: AutoCompactionPolicy, at start: Instant) {
-    self.policy = policy
+    (self.policy, nextAttemptIfFull) = (policy, start)
     switch policy {
     case .off, .whenSpaceIsLow: nextAttempt = start
-    case .periodic(let retention):
+    case .periodic(let retention), .bounded(let retention):
       precondition(retention > .zero, "a retention is above zero")
       let period = min(retention, Self.periodMax)
       sampleInterval = max(period / Self.samplesPerPeriod, retention / Self.samplesMax)
@@ -84,6 +94,9 @@ struct AutoCompactor {
     case .off: nil
     case .whenSpaceIsLow: revisionToCompactForSpace(at: now, status)
     case .periodic(let retention): revisionToCompact(at: now, status, retention)
+    case .bounded(let retention):
+      [revisionToCompact(at: now, status, retention), revisionToCompactForSpace(at: now, status)]
+        .compactMap(\.self).max()
     case .revisions(let retained): revisionToCompact(at: now, status, keeping: retained)
     }
   }
@@ -93,8 +106,10 @@ struct AutoCompactor {
   private mutating func revisionToCompactForSpace(at now: Instant, _ status: Status) -> Int64? {
     let compacted = max(status.compactRevision, 1)
     if status.isFull {
-      guard status.mayCompact, now >= nextAttempt, status.revision > compacted else { return nil }
-      nextAttempt = now + Self.fullPeriod
+      guard status.mayCompact, now >= nextAttemptIfFull, status.revision > compacted else {
+        return nil
+      }
+      nextAttemptIfFull = now + Self.fullPeriod
       return status.revision
     }
     if status.compactRevision != baseline.compactRevision || status.sizeBytes < baseline.bytes {

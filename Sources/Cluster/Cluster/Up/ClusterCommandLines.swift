@@ -163,7 +163,7 @@ struct ClusterCommandLines {
       "--listen-client-urls", listenAddresses.map(member.clientURL(at:)).joined(separator: ","),
     ] + peerFlags(member) + [
       // kube-apiserver's --etcd-compaction-interval.
-      "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
+      "--auto-compaction-mode", "bounded", "--auto-compaction-retention", "5m",
       // Progress notifications let an idle informer resume after a compaction.
       "--watch-progress-notify-interval", "1m",
       "--cert-file", directory.certificateFile("\(certificate)-server"),

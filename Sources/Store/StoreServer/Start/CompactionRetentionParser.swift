@@ -13,6 +13,12 @@ enum CompactionRetentionParser {
   ) throws(ConfigurationError) -> AutoCompactionPolicy {
     switch mode {
     case "periodic": text.isEmpty ? .whenSpaceIsLow : try parsePeriodicPolicy(text)
+    case "bounded":
+      if !text.isEmpty, case .periodic(let retention) = try parsePeriodicPolicy(text) {
+        .bounded(retention: retention)
+      } else {
+        .whenSpaceIsLow
+      }
     case "revision": text.isEmpty ? .whenSpaceIsLow : try parseRevisionPolicy(text)
     case "": throw .compactionModeUndefined
     default: throw .unknownCompactionMode(mode)

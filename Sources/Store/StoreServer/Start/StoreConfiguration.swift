@@ -127,8 +127,9 @@ extension StoreConfiguration {
         + "writes; 0 means 2 GiB, negative means no limit")
     flags.declare(
       "auto-compaction-mode", .text, default: "periodic",
-      help: "how to interpret --auto-compaction-retention: \"periodic\" (as a duration) or "
-        + "\"revision\" (as a number of revisions)")
+      help: "how to interpret --auto-compaction-retention: \"periodic\" (as a duration), "
+        + "\"bounded\" (as a duration that is shortened when space is low) or \"revision\" (as a "
+        + "number of revisions)")
     flags.declare(
       "auto-compaction-retention", .text,
       help: "key history that automatic compaction keeps: a duration (a plain number means "

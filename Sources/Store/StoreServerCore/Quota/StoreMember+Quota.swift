@@ -36,7 +36,7 @@ extension StoreMember {
     try rejectControllerWriteToNodeKey(identity, kind, body, transaction: transaction)
     // Large writes can fill a small quota between two ticks.
     if body.count >= configuration.limits.quotaBytes / 1024,
-      configuration.limits.autoCompaction == .whenSpaceIsLow
+      configuration.limits.autoCompaction.freesSpace
     {
       proposeAutoCompaction()
     }
