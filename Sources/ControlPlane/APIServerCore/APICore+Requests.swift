@@ -288,6 +288,7 @@ extension APICore {
       lease = held
     }
     var request = commit.transaction.txnRequest(eventLease: lease)
+    if let rejection = chargeWriteBudget(for: request, of: id) { return respond(id, rejection) }
     (request.apiUser, request.client) =
       exchanges[id].map { (Bytes($0.user?.name ?? ""), $0.clientName) } ?? (Bytes(), Bytes())
     let ticket = pipeline.rebaseSharedUpdates(&request, of: commit.transaction, in: cache.view)

@@ -128,6 +128,7 @@ public struct APICore: Core, Sendable {
   /// The requests that flow control rejected in this call of `step` and that need a response.
   var rejectedByFlowControl = Deque<RequestID>()
   var sharing = FairWorkScheduler()
+  var writeBudgets = NamespaceWriteBudgets()
   /// The request that `FairWorkScheduler` has just selected for a time slice.
   var timeSliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]

@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import HTTP
 import Objects
 
@@ -35,6 +36,24 @@ extension APICore {
   mutating func chargeResponseCost(_ response: APIResponse, of exchange: RequestState) {
     guard response.body.count > Self.lightBodyBytesMax, Self.isExpensive(exchange) else { return }
     sharing.chargeCost(response.body.count >> 10, to: flows.flowIdentity(of: exchange.id))
+  }
+
+  /// Charges the request's namespace for a transaction. Returns the response if it cannot pay.
+  mutating func chargeWriteBudget(for transaction: TxnRequest, of id: RequestID) -> APIResponse? {
+    guard let namespace = exchanges[id]?.info.resource?.namespace, !namespace.isEmpty,
+      exchanges[id]?.user?.groups.contains("system:masters") == false
+    else { return nil }
+    var bytes = 0
+    for operation in transaction.success {
+      if case .put(let put)? = operation.request { bytes += put.value.count }
+    }
+    if writeBudgets.charge(bytes: bytes, to: namespace, at: now.instant) { return nil }
+    var details = APIStatus.Details()
+    details.retryAfterSeconds = 1
+    let message =
+      "the namespace \(namespace) writes more than \(NamespaceWriteBudgets.bytesPerSecond >> 20) "
+      + "MiB per second; write smaller objects, or less often"
+    return APIStatus(429, "TooManyRequests", message, details).response
   }
 
   private static func isExpensive(_ exchange: RequestState) -> Bool {
