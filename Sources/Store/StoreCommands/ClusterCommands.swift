@@ -65,10 +65,11 @@ extension StoreCommand {
     }
     try session.show(responses, using: session.printer.render)
     let hashes = responses.map(\.response)
-    for revision in HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision) {
-      session.printError(
-        "Warning: the store members have different data hashes at revision \(revision), "
-          + "so the data of a member may be corrupt. See 'keelson help corruption'.")
+    if let revision = HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision).first
+    {
+      throw CommandFailure(
+        .error, "the store members have different data hashes at revision \(revision)",
+        hint: "The data of a member may be corrupt. See 'keelson help corruption'.")
     }
     if let (_, error) = failures.last { throw CommandFailure(error) }
   }

@@ -169,10 +169,12 @@ class Users(VerbCase):
             refused = call(OURS, target, line + flags)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("--from-user", refused.stderr)
+        self.assertIn("etcd requires authentication", call(OURS, target, line + " --from-user root:secret").stderr)
         self.assertEqual(self.keys(target), {})
-        done = call(OURS, target, line + " --from-user root", "secret\n")
+        for step in "user add root:secret", "user grant-role root root", "auth enable":
+            self.assertEqual(call(OURS, target, step).returncode, 0, step)
+        done = call(OURS, target, f"{line} {ROOT} --from-user root", "secret\n")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("etcd requires authentication", done.stderr)
         for step in ["get /app/a", "get /app/a --user alice:wonder", "get /app/a --user alice:wrong",
                      "put b 1 --user alice:wonder", f"user list {ROOT}", f"user get alice --detail {ROOT}"]:
             theirs, ours = call(THEIRS, source, step), call(THEIRS, target, step)

@@ -38,6 +38,7 @@ extension StoreCommand {
       ) { () async throws(CommandFailure) in
         try await AuthRecords.read(from: source, etcd, session)
       }
+      storeImport.usesClientCertificate = session.configuration.credentials.certificate != nil
       try await storeImport.run(waitsForEnter: !values.boolean("cut-over"))
     })
 

@@ -14,6 +14,8 @@ struct StoreImport {
   private let target: ImportStoreClient
   private let console: CommandConsole
   private let readAuth: () async throws(CommandFailure) -> AuthRecords
+  /// Whether the import authenticates to the target with a certificate.
+  var usesClientCertificate = false
   /// The number of changes that the target has applied, and its revision.
   private var changes: Int64 = 0
   private var revision: Int64 = 0
@@ -72,17 +74,17 @@ struct StoreImport {
     printLine("Start the API servers with --etcd-servers=\(endpoints)")
   }
 
-  /// Fails if the target cannot store users, and warns if it is less protected than etcd.
+  /// Fails if the target cannot store users, or would serve the keys to clients that etcd rejects.
   private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
     let status = try await target.call { (client) async throws(StoreError) in
       try await client.sendAuthRequest(AuthStatusRequest())
     }
-    guard auth.isEnabled, !status.enabled else { return }
-    console.writeError(
-      Bytes(
-        "Warning: etcd requires authentication, but the store does not until the import is "
-          + "complete. Block other clients' access to the store until then.\n"))
+    guard auth.isEnabled, !status.enabled, !usesClientCertificate else { return }
+    throw CommandFailure(
+      .error, "etcd requires authentication, but any client could read the keys from the store",
+      hint: "Run 'keelson store user add root', 'keelson store user grant-role root root' and "
+        + "'keelson store auth enable', and import with --user root.")
   }
 
   private func copyUsers(_ auth: AuthRecords) async throws(CommandFailure) {
