@@ -82,17 +82,27 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
     if ["/-/ready", "/-/healthy"].contains(target.path) {
       return sendText(.ok, "ok\n", on: stream)
     }
-    if let namespace = target.namespace {
-      // This is the permission for `kubectl top pods`, which the role `view` includes.
-      let permission = AccessPermission("list", "pods", group: "metrics.k8s.io", in: namespace)
-      return authorize(request, for: permission, on: stream) { [self] _ in
-        handleQuery(request, to: target, on: stream)
+    guard let namespace = target.namespace else {
+      return authorizeReader(request, on: stream) { [self] in
+        route(request, to: target, on: stream)
       }
     }
-    guard requiresToken else { return route(request, to: target, on: stream) }
-    authorize(request, for: Self.readPermission, on: stream) { [self] _ in
-      route(request, to: target, on: stream)
+    let query = { [self] in handleQuery(request, to: target, on: stream) }
+    guard requiresToken, let tokens else { return query() }
+    // This is the permission for `kubectl top pods`, which the role `view` includes.
+    let permission = AccessPermission("list", "pods", group: "metrics.k8s.io", in: namespace)
+    tokens.authorize(request.fields, for: [permission]) { [self] result in
+      if case .success = result { return query() }
+      authorizeReader(request, on: stream, then: query)
     }
+  }
+
+  /// Calls `proceed` if the client may read all metrics, and otherwise rejects the request.
+  private func authorizeReader(
+    _ request: HTTPRequest, on stream: HTTPStreamID, then proceed: @escaping () -> Void
+  ) {
+    guard requiresToken else { return proceed() }
+    authorize(request, for: Self.readPermission, on: stream) { _ in proceed() }
   }
 
   /// Calls `proceed` with the user's name if the request's token has the permission, and otherwise

@@ -19,8 +19,8 @@ struct RolloutGateChecks {
 
   /// The label on the Job of an analysis check. Its value is `RolloutAttempt.name`.
   static let attemptLabel = "keelson.dev/rollout-attempt"
-  private static let queryPath =
-    "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
+  private static let monitorPath =
+    "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
   /// The query timeout. With the default interval, timeouts roll a canary back within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
@@ -39,7 +39,10 @@ struct RolloutGateChecks {
     for (name, run) in attempt.pendingGates where run.due <= now {
       switch run.gate.check {
       case .query(let query, let condition):
-        let path = Self.queryPath + PercentEncoding.encoded(names.substitute(query))
+        // The author of the query may be allowed to read only this namespace.
+        let path =
+          "\(Self.monitorPath)/namespaces/\(rollout.namespace)/api/v1/query?query="
+          + PercentEncoding.encoded(names.substitute(query))
         let apiQuery = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
         queries.append(apiQuery)
         measurements[name] = replies.responses[apiQuery].map(condition.evaluate)
