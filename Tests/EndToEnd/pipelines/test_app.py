@@ -40,9 +40,11 @@ class App(AppCase):
 
 class Names(AppCase):
     def test_a_directory_with_a_similar_name_does_not_replace_the_application(self):
-        first = self.new(self.folder("my_app", {"Dockerfile": DOCKERFILE + "VOLUME /data\n"}))
+        folder = self.folder("my_app", {"Dockerfile": DOCKERFILE + "VOLUME /data\n"})
+        self.assertIn("lost at every restart", self.new(folder, check=False).stderr)
+        self.assertIsNone(self.get("my-app", "deployments"))
+        self.new(folder, "--ephemeral")
         self.assertIn("was built from the directory my_app", self.new(self.folder("my-app", {}), check=False).stderr)
-        self.assertIn("is lost at every restart", first.stderr)
 
 
 class Gateway(lab.Case):

@@ -48,7 +48,7 @@ RUN --mount=from=tools,target=/tools cd /www && find parents -type f > files && 
 class Dockerfiles(AppCase):
     def test_current_syntax(self):
         folder = self.folder("syntax", {"Dockerfile": SYNTAX + SERVE, "src/a/b.txt": "", "src/a/c.md": "", "../key": "sesame"})
-        output = self.new(folder, f"--secret=id=token,src={folder.parent}/key").stdout
+        output = self.new(folder, "--ephemeral", f"--secret=id=token,src={folder.parent}/key").stdout
         self.assertIn("visible-42", output)
         url = output.split()[-1]
         lab.until(lambda: answer(url + "files"), output)
@@ -61,7 +61,7 @@ class Dockerfiles(AppCase):
         dockerfile = ("FROM busybox AS base\nVOLUME /www\nONBUILD COPY version /trigger\nFROM base\n"
                       "RUN --mount=target=/s,rw --mount=from=busybox,source=/etc,target=/e,rw echo dirty | tee /s/version /e/passwd\n"
                       "COPY version /\nRUN <<END\n#!/bin/sh\ncat /trigger /version > /www/both\nEND\n")
-        url = self.new(self.folder("triggers", {"Dockerfile": dockerfile + SERVE})).stdout.split()[-1]
+        url = self.new(self.folder("triggers", {"Dockerfile": dockerfile + SERVE}), "--ephemeral").stdout.split()[-1]
         self.assertEqual(lab.until(lambda: answer(url + "both"), "the file"), "oneone")
 
     def test_chown_applies_to_the_files_of_an_archive(self):

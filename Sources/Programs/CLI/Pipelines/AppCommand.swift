@@ -34,6 +34,9 @@ extension Command {
       "host", .text,
       help: "expose the application with an Ingress for this host name (default: use a NodePort)")
     flags.declare(
+      "ephemeral", .boolean,
+      help: "deploy an image that declares a VOLUME, although its data is lost at every restart")
+    flags.declare(
       "timeout", .duration, default: "2m",
       help: "maximum time to wait for the rollout after the build")
     flags.declareAPIAccessFlags()

@@ -64,11 +64,11 @@ struct DockerfileAppLauncher {
     guard application.host == nil || application.port != nil else {
       throw InvalidFlagError("--host requires --port, because the image does not expose a port")
     }
-    if result.hasVolume {
-      printError(
-        "warning: the image declares a VOLUME, but data in that volume "
-          + "is lost at every restart; for persistent storage, define the application in a "
-          + "compose.yaml file (with `build: .`) and run this command again")
+    guard !result.hasVolume || values.boolean("ephemeral") else {
+      throw CommandError(
+        "the image declares a VOLUME, whose data would be lost at every restart",
+        advice: "for persistent storage, define the application in a compose.yaml file (with "
+          + "`build: .`) and run this command again; to accept the loss, use --ephemeral")
     }
     for write in application.applyWrites(image: image) { try await client.perform(write) }
     let isPaused = try await followRollout(of: image) != .succeeded
