@@ -429,6 +429,12 @@ public struct ComposeUpOperation: Sendable {
           + "; its status is \"\(seeder.statusText)\"")
     }
     if seeder.state != .exited(code: 0), mounts.contains(where: \.copiesImage) {
+      // This is the exit code of `cp`. Others mean that the image lacks a program.
+      guard seeder.state != .exited(code: 1) else {
+        throw service.field.error(
+          "cannot copy the image's files into the new volumes; check their free space and "
+            + "permissions, or set `nocopy`")
+      }
       let message =
         "failed to copy the image's files into the new volumes; the image needs `sh` and `cp`"
       projectClient.report("warning: \(service.field.warning(message))")

@@ -10,7 +10,16 @@ extension ProjectClient {
       group in
       for service in try volumes.servicesToInspect() {
         let pod = volumes.inspectionPod(for: service)
-        group.addTask { (service.image ?? "", try await inspectImage(service, with: pod)) }
+        group.addTask {
+          do {
+            return (service.image ?? "", try await inspectImage(service, with: pod))
+          } catch let failure as APIFailure where failure.status == 403 {
+            // A quota may have no room for the pod beside the container that is to be replaced.
+            if volumes.hasRecordedSettings(for: service) { return (service.image ?? "", nil) }
+            throw service.field.error(
+              "not started: cannot find out which paths of the image need volumes: \(failure)")
+          }
+        }
       }
       var reports: [String: InspectedImageSettings] = [:]
       while let (image, found) = try await group.next() { reports[image] = found }
@@ -80,8 +89,9 @@ extension ProjectClient {
     }
     report("pulling \(pull.image)")
     let pod = resolver.inspectionPod(for: service, pullPolicy: "Always")
-    guard let settings = try await inspectImage(service, with: pod) else {
-      throw service.field.error("cannot pull the image")
+    let settings: InspectedImageSettings
+    do { settings = try await inspectImage(service, with: pod) } catch let failure as APIFailure {
+      throw service.field.error("cannot pull the image: \(failure)")
     }
     for workload in inventory.workloads
     where pull.users.contains(where: { $0.objectName == workload.objectReference.name }) {
@@ -93,31 +103,17 @@ extension ProjectClient {
     return true
   }
 
-  /// Returns the settings of the service's image. If the image cannot be inspected, prints a
-  /// warning and returns nil.
+  /// Runs the pod that reports the settings of the service's image.
   private func inspectImage(_ service: Service, with pod: JSONValue) async throws
-    -> InspectedImageSettings?
+    -> InspectedImageSettings
   {
-    func warnOfUnreadableVolumes(_ reason: String) {
-      let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"
-      report("warning: \(service.field.warning(message))")
-    }
-    do {
-      // An interrupted command may have left this pod.
-      try await removeHelperPod(pod.objectReference)
-      try await createHelperPod(pod, waitsForQuota: true)
-    } catch let failure as APIFailure where failure.status == 403 {
-      warnOfUnreadableVolumes("\(failure)")
-      return nil
-    }
+    // An interrupted command may have left this pod.
+    try await removeHelperPod(pod.objectReference)
+    try await createHelperPod(pod, waitsForQuota: true)
     let latest = try await awaitAndRemoveHelperPod(pod)
-    if let report = InspectedImageSettings(pod: latest) { return report }
-    let container = Container(pod: latest)
-    guard container.isFinished else {
-      throw service.field.error("not started: \(container.statusText)")
+    guard let settings = InspectedImageSettings(pod: latest) else {
+      throw service.field.error("not started: \(Container(pod: latest).statusText)")
     }
-    warnOfUnreadableVolumes(
-      "the Keelson version on node \(container.node) is too old to report them")
-    return nil
+    return settings
   }
 }

@@ -42,6 +42,7 @@ extension Command {
     "stop", "Stop services, and keep their volumes."
   ) {
     $0.declareGracePeriod()
+    $0.declareConfirmationFlag()
   } run: {
     try await $0.stopServices()
   }
@@ -58,6 +59,7 @@ extension Command {
   ) { flags in
     flags.declareGracePeriod()
     flags.declare("no-deps", .boolean, help: "do not restart dependent services")
+    flags.declareConfirmationFlag()
   } run: {
     try await $0.restartServices()
   }
@@ -69,6 +71,7 @@ extension Command {
     $0.declare(
       "remove-orphans", .boolean,
       help: "also kill services that are not defined in the Compose file")
+    $0.declareConfirmationFlag()
   } run: {
     try await $0.killContainers()
   }

@@ -16,7 +16,7 @@ extension ComposeInvocation {
     let (removed, kept) = (
       workloads.filter(\.isAutoRemoved), workloads.filter { !$0.isAutoRemoved }
     )
-    try warnBeforeStop(of: kept)
+    try confirmFileLoss(of: kept)
     if !removed.isEmpty { try await access.removeServices(removed.map(\.objectReference.name)) }
     try await access.stop(kept)
   }
@@ -71,7 +71,7 @@ extension ComposeInvocation {
 
   func restartServices() async throws {
     let (access, workloads) = try await selectedWorkloads()
-    try warnBeforeStop(of: workloads)
+    try confirmFileLoss(of: workloads)
     let before = try await access.workloads()
     try await access.restart(workloads)
     if values.boolean("no-deps") { return }
@@ -108,12 +108,13 @@ extension ComposeInvocation {
       removed.map(\.objectReference.name), withAnonymousVolumes: values.boolean("volumes"))
   }
 
-  /// Warns about the containers that lose their files when stopped, unlike in Docker.
-  private func warnBeforeStop(of workloads: [ServiceWorkload]) throws {
+  /// Asks before it stops containers that then lose their files, unlike in Docker.
+  private func confirmFileLoss(of workloads: [ServiceWorkload]) throws {
     for workload in workloads { try workload.checkStopPreservesVolumes() }
-    for workload in workloads where workload.isActive && !workload.keepsFiles {
-      printError("warning: \(workload.name) keeps only the files in volumes and bind mounts")
+    let losses = workloads.filter { $0.isActive && !$0.keepsFiles }.map {
+      "the files of \($0.name) that are not in volumes or bind mounts"
     }
+    try values.confirmDestruction(of: losses, by: "this command")
   }
 
   /// Returns the workloads of the named services, or else of those that the files declare.

@@ -98,9 +98,12 @@ extension ProjectTranslation {
   /// It is a separate pod, because an init container would prevent an image without a shell from
   /// ever starting.
   public func volumeInitializationPod(of service: Service, for mounts: [Mount]) -> JSONValue {
+    // A partial copy is removed, because the next attempt skips a volume that has files.
     let script = """
       while [ $# -gt 0 ]; do
-        if [ -d "$1" ] && [ -z "`ls -A "$2"`" ]; then cp -a "$1/." "$2" || exit; fi
+        if [ -d "$1" ] && [ -z "`ls -A "$2"`" ]; then
+          cp -a "$1/." "$2" || { code=$?; rm -rf "$2"/* "$2"/.[!.]* "$2"/..?*; exit $code; }
+        fi
         shift 2
       done
       """

@@ -57,6 +57,10 @@ public struct ImageSettingsResolver: Sendable {
     return services.distinct(by: \.image)
   }
 
+  public func hasRecordedSettings(for service: Service) -> Bool {
+    InspectedImageSettings(workload: workload(of: service)) != nil
+  }
+
   /// Returns the pod that inspects the service's image.
   public func inspectionPod(for service: Service, pullPolicy: String? = nil) -> JSONValue {
     let container = JSONValue.omittingEmpty([
