@@ -66,7 +66,7 @@ def measure(host: Machine, name: str) -> None:
         sampler.start()
         start = time.time()
         try:
-            host.run(f"rm -f {BACKUP}; keelson backup {BACKUP} --volumes", timeout=3600)
+            host.run(f"rm -f {BACKUP}; keelson backup {BACKUP} --plaintext --volumes", timeout=3600)
         finally:
             is_finished.set()
         end = time.time()

@@ -9,8 +9,8 @@ import Testing
 @Suite struct `Commands that can delete` {
   /// These can destroy data, and need a terminal or `--yes` to do so.
   static let confirming = """
-    addon disable, compose down, compose rm, compose up, compose wait, down, hosts move-claim,
-    reset, restore, store down, undo, volume rm
+    addon disable, compose down, compose kill, compose restart, compose rm, compose stop,
+    compose up, compose wait, down, hosts move-claim, reset, restore, store down, undo, volume rm
     """
 
   /// These delete something, but keep that data, at least for recovery.
@@ -27,11 +27,12 @@ import Testing
     """
 
   static let others = """
-    addon enable, addon list, agent, apiserver, app new, apply, backups list, blame, certs issue,
+    addon enable, addon list, agent, apiserver, app new, apply, backups export-key,
+    backups list, blame, certs issue,
     certs list, certs renew, certs replace-ca, certs rotate-ca, completion, compose attach,
     compose build, compose config, compose create, compose events, compose exec, compose images,
-    compose kill, compose logs, compose ls, compose pause, compose port, compose ps, compose pull,
-    compose push, compose restart, compose scale, compose start, compose stats, compose stop,
+    compose logs, compose ls, compose pause, compose port, compose ps, compose pull,
+    compose push, compose scale, compose start, compose stats,
     compose top, compose unpause, compose version, compose volumes, config create, config inspect,
     config ls, config rm, controller-manager, dashboard, diff, dns, doctor, exec, fleet apply,
     fleet plan, fleet reboot, get, gone, history, hosts list, image build, image list, image load,

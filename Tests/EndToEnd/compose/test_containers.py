@@ -270,7 +270,7 @@ class Paused(ContainerCase):
 
     @lab.slow(20)
     def test_a_volume_backup_leaves_it_paused(self):
-        lab.cluster.keelson("backup", f"{self.folder}/backup.tar", "--volumes")
+        lab.cluster.keelson("backup", f"{self.folder}/backup.tar", "--plaintext", "--volumes")
         self.assert_paused()
         self.execute("b", "echo later > /data/file")
         lab.cluster.keelson("restore", f"{self.folder}/backup.tar", "--claim=shop/data", "--yes")

@@ -111,7 +111,7 @@ class SharedVolumes(VolumeCase):
         for compose in first, second:
             compose("up", "-d")
         self.inside(first, "echo saved > /data/file")
-        lab.cluster.keelson("backup", f"{self.folder}/backup.tar", "--volumes")
+        lab.cluster.keelson("backup", f"{self.folder}/backup.tar", "--plaintext", "--volumes")
         self.inside(first, "echo later > /data/file")
         lab.cluster.keelson("restore", f"{self.folder}/backup.tar", "--claim=wiki/media", "--yes")
         lab.until(lambda: contents(first) == contents(second) == "saved\n", "the restored file in both projects")

@@ -126,7 +126,7 @@ class AuthenticationConfiguration(script_case.ScriptCase):
     def test_a_restore_brings_back_the_file(self) -> None:
         self.write(jwt=[self.robots_entry()], anonymous={"enabled": False})
         self.up("--nodes=0", self.flag)
-        lab.run(lab.KEELSON, "backup", f"{self.scratch}/backup.tar", f"--dir={self.cluster}")
+        lab.run(lab.KEELSON, "backup", f"{self.scratch}/backup.tar", "--plaintext", f"--dir={self.cluster}")
         self.down()
         self.file.unlink()
         lab.run(lab.KEELSON, "restore", f"{self.scratch}/backup.tar", f"--dir={self.cluster}")

@@ -76,7 +76,7 @@ class Checklist(s3_backups.Case):
         c1.run(f"keelson init --api-address {API_ADDRESS} {AUDIT} --agent-flag system-reserved=memory=128Mi")
         for host, roles in (c2, "all"), (c3, "all"), (n1, "node"), (n2, "node"):
             host.join(c1, roles)
-        c1.run("keelson settings set --agent-flag host-processes=off; keelson addon enable monitoring")
+        c1.run("keelson addon enable monitoring")
         c1.run("keelson token list | sed 1d | while read id rest; do keelson token delete $id; done")
         c2.run(f"{UPGRADE}; keelson upgrade apply; keelson upgrade rollback; keelson upgrade apply")
         c3.power_off()
@@ -149,8 +149,8 @@ class Checklist(s3_backups.Case):
         self.enterContext(second_subnet())
         renumber(new)
         *_, complete, _ = sorted(self.keys(), key=lambda key: key.rpartition("-")[2])
-        new.run(f"{FIREWALL}; keelson restore {BACKUP} --volumes --api-address 10.60.0.100")
-        new.run(f"keelson restore s3://bucket/{complete} --passphrase-file /key --volumes-only")
+        self.assertIn("default/files", new.fails(f"{FIREWALL}; keelson restore {BACKUP} --volumes --yes --api-address 10.60.0.100"))
+        new.run(f"keelson restore s3://bucket/{complete} --passphrase-file /key --volumes-only --yes")
         new.run("keelson image load", input=postgresql.image(), text=False)
         rows = json.loads(lab.until(lambda: self.sql(new, "select json_agg(id order by id) from rows", check=False),
                                     lambda: new.kubectl("describe", "pod", "db-0"), 90))

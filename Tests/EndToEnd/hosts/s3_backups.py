@@ -107,23 +107,23 @@ class Storage(ProxiedCase):
         host.run("keelson store up --members 1"
                  "; for n in $(seq 18); do head -c 750000 /dev/urandom | base64 -w0 | keelson store put big$n; done")
         proxy.fault = lambda *request: None if request in seen else seen.add(request) or 503
-        host.run("keelson backup 's3://bucket/a b/c+ü.tar'")
+        host.run("keelson backup 's3://bucket/a b/c+ü.tar' --plaintext")
         self.assertEqual(len([path for _, path in seen if "partNumber" in path]), 3)
         self.assertIn("SHA256SUMS", test_backups.untar(self.curl("/a%20b/c%2B%C3%BC.tar", text=False).stdout))
         proxy.fault = lambda _, path: 400 if "partNumber=2" in path else None
-        self.assertIn("HTTP 400", host.fails("keelson backup s3://bucket/aborted.tar"))
+        self.assertIn("HTTP 400", host.fails("keelson backup s3://bucket/aborted.tar --plaintext"))
         self.assertEqual(self.keys("?uploads="), [])
         proxy.fault = lambda *request: "corrupt" if request == ("GET", "/bucket/corrupt.tar") else None
-        self.assertIn("different data", host.fails("keelson backup s3://bucket/corrupt.tar"))
+        self.assertIn("different data", host.fails("keelson backup s3://bucket/corrupt.tar --plaintext"))
         self.assertEqual(self.keys(), ["a b/c+ü.tar"])
         for command, message in [
-                ("keelson backup 's3://bucket/a b/c+ü.tar'", "already exists"),
-                ("keelson backup s3://missing/", "create the bucket"), ("keelson backup s3://bucket/../x", "invalid S3 URL"),
+                ("keelson backup 's3://bucket/a b/c+ü.tar' --plaintext", "already exists"),
+                ("keelson backup s3://missing/ --plaintext", "create the bucket"), ("keelson backup s3://bucket/../x --plaintext", "invalid S3 URL"),
                 ("keelson restore s3://bucket/missing", "NoSuchKey"), ("keelson restore s3://bucket/", "cannot find a backup"),
-                ("AWS_SECRET_ACCESS_KEY=x keelson backup s3://bucket/", "check AWS_ACCESS_KEY_ID"),
-                ("AWS_SECRET_ACCESS_KEY= keelson backup s3://bucket/", "credentials are missing")]:
+                ("AWS_SECRET_ACCESS_KEY=x keelson backup s3://bucket/ --plaintext", "check AWS_ACCESS_KEY_ID"),
+                ("AWS_SECRET_ACCESS_KEY= keelson backup s3://bucket/ --plaintext", "credentials are missing")]:
             self.assertIn(message, host.fails(command))
-        host.run("keelson store put later 1; keelson backup 's3://bucket/a b/'; keelson store down --purge"
+        host.run("keelson store put later 1; keelson backup 's3://bucket/a b/' --plaintext; keelson store down --purge"
                  "; keelson restore 's3://bucket/a b/'")
         self.assertEqual(host.run("keelson store get later --print-value-only"), "1\n")
 
@@ -131,8 +131,8 @@ class Storage(ProxiedCase):
         host, = self.machines("m1")
         proxy = self.proxy(host)
         host.run("keelson up --members 1")
-        self.assertIn("create the bucket", host.fails("keelson backups config --s3 s3://missing"))
-        said = host.run("keelson backups config --s3 s3://bucket/p --retention 2")
+        self.assertIn("create the bucket", host.fails("keelson backups config --plaintext --s3 s3://missing"))
+        said = host.run("keelson backups config --plaintext --s3 s3://bucket/p --retention 2")
         lab.until(lambda: scheduled.record(host, "localhost").get("lastSuccess"), host.logs)
         first, = self.keys()
         self.curl(f"/{first.rpartition('-')[0]}-[1000-2100]0101T000000Z.tar.keep", "-XPUT")
@@ -160,7 +160,7 @@ class Providers(ProxiedCase):
     def test_the_newest_backup_is_restored_whatever_the_order_of_the_uploads(self):
         host = self.store()
         for year in 2025, 2024:
-            host.run(f"keelson store put year {year}; keelson backup s3://bucket/keelson-{year}0101T000000Z.tar")
+            host.run(f"keelson store put year {year}; keelson backup s3://bucket/keelson-{year}0101T000000Z.tar --plaintext")
         host.run("keelson restore s3://bucket/ --yes")
         self.assertEqual(host.run("keelson store get year --print-value-only"), "2025\n")
         self.assertRegex(host.run("keelson backups list s3://bucket/"), "2024-01-01T.*\n2025-01-01T")
@@ -168,28 +168,28 @@ class Providers(ProxiedCase):
     def test_a_backup_outlasts_a_period_of_errors(self):
         host, errors = self.store(), [503] * 6
         self.proxy(host).fault = lambda method, _: errors.pop() if errors and method == "PUT" else None
-        host.run("keelson backup s3://bucket/a.tar")
+        host.run("keelson backup s3://bucket/a.tar --plaintext")
         self.assertEqual((errors, self.keys()), ([], ["a.tar"]))
 
     def test_uploads_to_a_bucket_with_object_lock(self):
         host = self.store()
         self.proxy(host).has_object_lock = True
-        host.run("keelson backup s3://bucket/small.tar"
+        host.run("keelson backup s3://bucket/small.tar --plaintext"
                  "; for n in $(seq 10); do head -c 750000 /dev/urandom | base64 -w0 | keelson store put big$n; done"
-                 "; keelson backup s3://bucket/parts.tar")
+                 "; keelson backup s3://bucket/parts.tar --plaintext")
         self.assertEqual(self.keys(), ["parts.tar", "small.tar"])
 
     def test_downloads_resume(self):
         host = self.store()
         self.proxy(host).fault = lambda *request: "cut" if request == ("GET", "/bucket/a.tar") else None
-        host.run("keelson backup s3://bucket/a.tar; keelson backup --verify s3://bucket/a.tar")
+        host.run("keelson backup s3://bucket/a.tar --plaintext; keelson backup --verify s3://bucket/a.tar")
         self.assertGreater(len(self.curl("/a.tar", text=False).stdout), 5 * 4000)
 
     def test_virtual_hosted_urls(self):
         host, paths = self.store(), []
         self.proxy(host).fault = lambda _, path: paths.append(path)
         host.run(f"echo {machines.OWN_ADDRESS} bucket.s3.test > /etc/hosts"
-                 "; keelson backup s3://bucket/a.tar --s3-virtual-hosted --s3-endpoint http://s3.test:9001")
+                 "; keelson backup s3://bucket/a.tar --plaintext --s3-virtual-hosted --s3-endpoint http://s3.test:9001")
         self.assertEqual((paths[-1], self.keys()), ("/a.tar", ["a.tar"]))
         self.assertIn("DNS name", host.fails("keelson backups list s3://bucket --s3-virtual-hosted"))
 
@@ -202,12 +202,12 @@ class Providers(ProxiedCase):
         host, = self.machines("m1")
         self.proxy(host).fault = lambda *_: b"HTTP/1.0 200 OK\r\n\r\n<IsTruncated>false</IsTruncated>"
         self.assertIn("AWS_SESSION_TOKEN expires", host.run(
-            "keelson up --members 1; AWS_SESSION_TOKEN=x keelson backups config --schedule off --s3 s3://bucket 2>&1"))
+            "keelson up --members 1; AWS_SESSION_TOKEN=x keelson backups config --plaintext --schedule off --s3 s3://bucket 2>&1"))
 
     def test_credentials_that_may_not_delete(self):
         host, = self.machines("m1")
         self.proxy(host).fault = lambda method, _: 403 if method == "DELETE" else None
-        host.run("keelson up --members 1; keelson backups config --schedule off --s3 s3://bucket --retention 1")
+        host.run("keelson up --members 1; keelson backups config --plaintext --schedule off --s3 s3://bucket --retention 1")
         self.assertIn("expired ones remain", host.run("keelson backups run; keelson backups run 2>&1"))
         self.assertNotIn("lastFailure", scheduled.record(host, "localhost"))
         self.assertNotIn("Warning", host.run("keelson backups config --s3-prune=false; keelson backups run 2>&1"))
@@ -215,7 +215,7 @@ class Providers(ProxiedCase):
 
     def test_a_restored_copy_uploads_nothing_until_it_is_told_to(self):
         old, new = self.machines("old", "new")
-        old.run("keelson up --members 1; keelson backups config --s3 s3://bucket --retention 1; keelson backups run")
+        old.run("keelson up --members 1; keelson backups config --plaintext --s3 s3://bucket --retention 1; keelson backups run")
         old.power_off()
         original = self.keys()
         new.run("keelson restore s3://bucket/; keelson backups run")
@@ -258,7 +258,7 @@ class Drill(Case):
         for host in c2, new:
             test_backups.write(host, "/ca.crt", (self.directory / "public.crt").read_bytes())
             host.run("echo secret > /key")
-        self.assertIn("--s3-ca-file", c2.fails("keelson backups config --s3 s3://bucket/drill"))
+        self.assertIn("--s3-ca-file", c2.fails("keelson backups config --plaintext --s3 s3://bucket/drill"))
         c2.run("keelson backups config --schedule off --s3 s3://bucket/drill --s3-ca-file /ca.crt --volumes"
                " --passphrase-file /key")
         lab.until(lambda: len(acknowledged()) >= 1000, "the first rows")
@@ -270,7 +270,7 @@ class Drill(Case):
         for host in hosts:
             host.power_off()
 
-        new.run("keelson restore s3://bucket/drill/ --s3-ca-file /ca.crt --passphrase-file /key --volumes")
+        new.run("keelson restore s3://bucket/drill/ --s3-ca-file /ca.crt --passphrase-file /key --volumes --yes")
         new.run("keelson image load", input=image, text=False)
         restored = lab.until(lambda: sql(new, "select json_agg(id order by id) from rows", check=False),
                              lambda: new.kubectl("describe", "pod", "db-0") + new.kubectl("logs", "db-0", check=False), 90)

@@ -108,14 +108,14 @@ class Format(Case):
         host, = self.machines("m1")
         host.run("keelson store up --members 1; echo secret > /key; echo other > /wrong"
                  "; for n in $(seq 18); do head -c 750000 /dev/urandom | base64 -w0 | keelson store put big$n; done"
-                 "; keelson backup /big.tar; mkdir /x; cd /x; tar -xf /big.tar; sha256sum -c SHA256SUMS"
+                 "; keelson backup /big.tar --plaintext; mkdir /x; cd /x; tar -xf /big.tar; sha256sum -c SHA256SUMS"
                  "; test -e store/snapshot.db.part000001; cat store/snapshot.db* > all.db"
                  "; keelson store snapshot status all.db; keelson restore /big.tar --yes")
         self.assertEqual(host.run("keelson store get big18 --print-value-only | wc -c"), "1000001\n")
         host.run("keelson store down --purge; keelson store up --members 1"
-                 "; keelson backup /plain.tar; keelson backup /enc --passphrase-file /key; keelson store put later 1")
+                 "; keelson backup /plain.tar --plaintext; keelson backup /enc --passphrase-file /key; keelson store put later 1")
         self.assertEqual(host.run("stat -c %a /plain.tar /enc; ls / | grep partial || true"), "600\n600\n")
-        self.assertIn("already exists", host.fails("keelson backup /plain.tar"))
+        self.assertIn("already exists", host.fails("keelson backup /plain.tar --plaintext"))
         plain, encrypted = read(host, "/plain.tar"), read(host, "/enc")
         files = untar(plain)
         self.assertEqual(untar(decrypt(encrypted, b"secret")).keys(), files.keys())
@@ -147,7 +147,7 @@ class SingleHost(Case):
         old.run(f"mkdir -m 700 {DIRECTORY}/pki; umask 077; openssl rand -hex 32 > {DIRECTORY}/pki/store-encryption.key"
                 "; umask 022; keelson up")
         create("before")
-        old.run("keelson backup /backup.tar")
+        old.run("keelson backup /backup.tar --plaintext")
         self.assertIn("/backup.tar", old.run("keelson store get /cluster/backups/localhost/manual"))
         for _ in range(2):
             create("after")
@@ -192,7 +192,7 @@ class MultiHost(Case):
         token = c1.kubectl("create", "token", "default").strip()
         kubeconfig = shutil.copy(c1.disk / "kubeconfig", c1.folder)
         c1.kubectl("create", "-f-", input=json.dumps(lab.pod("lost", "sleep 3600", nodeName="c3")))
-        c2.run("keelson backup /backup.tar")
+        c2.run("keelson backup /backup.tar --plaintext")
         archive = read(c2, "/backup.tar")
         sql(c1, "insert into rows select generate_series(10001, 20000)")
 
@@ -227,7 +227,7 @@ class MultiHost(Case):
         c1, c2, c3, n1 = self.machines("c1", "c2", "c3", "n1")
         c1.run("keelson init")
         c2.join(c1, "all")
-        c1.run("keelson backup /backup.tar")
+        c1.run("keelson backup /backup.tar --plaintext")
         c3.join(c1, "all")
         n1.join(c1)
         c1.run("keelson certs rotate-ca; keelson certs rotate-ca")
@@ -237,7 +237,7 @@ class MultiHost(Case):
         self.assertIn("still running on c2", c1.fails("keelson restore /backup.tar --yes"))
         for host in c2, c3:
             host.run("keelson down")
-        c1.run("keelson backup /without-quorum.tar")
+        c1.run("keelson backup /without-quorum.tar --plaintext")
         self.assertIn("On each of the hosts c2, c3, run:", c1.run("keelson restore /backup.tar --yes"))
         self.assertIn(f"run 'keelson up --server {c1.address}'", c2.fails("keelson up"))
         for host in c2, c3:
@@ -253,7 +253,7 @@ class MultiHost(Case):
         c1, early, late, second = self.machines("c1", "early", "late", "second")
         c1.run(f"keelson init --api-address {machines.API_ADDRESS}")
         early.join(c1)
-        c1.run("keelson backup /backup.tar")
+        c1.run("keelson backup /backup.tar --plaintext")
         archive = read(c1, "/backup.tar")
         late.join(c1)
         c1.power_off()
@@ -279,7 +279,7 @@ class MultiHost(Case):
         host.kubectl("create", "-f-", input=json.dumps(CLAIM))
         host.kubectl("create", "-f-", input=json.dumps(lab.pod("user", **WITH_CLAIM)))
         host.kubectl("wait", "pod/user", "--for=condition=Ready", "--timeout=60s")
-        host.run("keelson backup /backup.tar")
+        host.run("keelson backup /backup.tar --plaintext")
         host.kubectl("delete", "pod/user", "pvc/data")
         lab.until(lambda: not list(host.disk.glob("nodes/c1/volumes/pvc-*")), "the volume's deletion")
         host.run("keelson restore /backup.tar --yes")
@@ -292,7 +292,7 @@ class MultiHost(Case):
     @lab.slow(45)
     def test_an_interrupted_restore_is_finished_by_running_it_again(self):
         old, new = self.machines("old", "new")
-        old.run("keelson init; keelson store put saved 1; keelson backup /backup.tar")
+        old.run("keelson init; keelson store put saved 1; keelson backup /backup.tar --plaintext")
         write(new, "/backup.tar", read(old, "/backup.tar"))
         old.power_off()
         # The command exits at its first output after sed has closed the pipe.

@@ -110,7 +110,7 @@ class Confirmation(machines.Case):
         volumes = list(host.disk.glob("nodes/*/volumes/pvc-*"))
         self.assertEqual(len(volumes), 4)
         backup = max(host.disk.glob("backups/*.enc")).name
-        kept = FOREIGN | {KEY, f"backups/{backup}"}
+        kept = FOREIGN | {KEY, "pki/backup.key", f"backups/{backup}"}
 
         self.assertIn(f"PVC default/db in {DIRECTORY}/nodes/n1/volumes/pvc-", host.fails("keelson down --purge"))
         self.assertIn(backup, host.fails("keelson down --purge --delete-backups"))
@@ -125,6 +125,7 @@ class Confirmation(machines.Case):
             "hosts move-claim": ("default/db --to none", "."), "addon disable": ("registry --purge", 0),
             "image rm": ("none", "."), "node rm": ("none", "."), "stack rm": ("none", None), "volume rm": ("media", 0),
             "compose up": ("-d --renew-anon-volumes", 0), "compose rm": ("--stop --volumes", refusal),
+            "compose restart": ("", 0), "compose stop": ("", 0), "compose kill": ("", 0),
             "compose wait": ("app --down-project", 0), "compose down": ("--volumes", 0),
             "undo": ("pvc/db --force", None), "delete": ("pod/db pvc/db", 0), "down": ("--purge", refusal),
             "swarm leave": ("--force", 0)}

@@ -22,7 +22,7 @@ class Restore(Case):
         c1.run("keelson init")
         for host in c2, c3:
             host.join(c1, "all")
-        c1.run("keelson backup /backup.tar")
+        c1.run("keelson backup /backup.tar --plaintext")
         write(new, "/backup.tar", read(c1, "/backup.tar"))
         c1.run("keelson store put newest write")
         for host in c1, c2, c3:
@@ -46,7 +46,7 @@ class Restore(Case):
     @lab.slow(30)
     def test_the_only_old_control_plane_host_does_not_start_beside_the_restored_one(self):
         old, new = self.machines("old", "new")
-        old.run(f"keelson init --api-address {API_ADDRESS}; keelson backup /backup.tar")
+        old.run(f"keelson init --api-address {API_ADDRESS}; keelson backup /backup.tar --plaintext")
         write(new, "/backup.tar", read(old, "/backup.tar"))
         old.power_off()
         new.run("keelson restore /backup.tar")
@@ -67,7 +67,7 @@ class Restore(Case):
         c1.run("keelson init")
         for host in c2, c3:
             host.join(c1, "all")
-        c1.run("keelson backup /backup.tar")
+        c1.run("keelson backup /backup.tar --plaintext")
         for host in c2, c3:
             host.run("keelson down")
         c1.run("keelson restore /backup.tar --yes")
@@ -130,7 +130,7 @@ class MemberData(Case):
     @lab.slow(15)
     def test_a_single_host_cluster_does_not_start_empty(self):
         host, = self.machines("m1")
-        host.run("keelson up --members 1; keelson store put mine kept; keelson backup /backup.tar; keelson down")
+        host.run("keelson up --members 1; keelson store put mine kept; keelson backup /backup.tar --plaintext; keelson down")
         host.run(f"rm -r {DIRECTORY}/store")
         self.assertIn("contains no data", host.fails("keelson up"))
         host.run("keelson restore /backup.tar --yes")

@@ -40,7 +40,7 @@ class Addresses(Case):
         for host in reversed(hosts):
             host.run("keelson down")
             renumber(host)
-        self.assertIn("verified", c2.run("keelson backup /backup.tar"))
+        self.assertIn("verified", c2.run("keelson backup /backup.tar --plaintext"))
         force = f"keelson up --address {c1.address} --force-new-cluster"
         self.assertIn("--api-address", c1.fails(force))
         self.assertIn("already in use", c1.fails(f"{force} --api-address {n1.address}"))

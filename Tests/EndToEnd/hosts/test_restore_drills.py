@@ -21,7 +21,7 @@ DEFINITION = {
 class Trial(Case):
     def prepare(self, flags=""):
         production, spare = self.machines("c1", "spare")
-        production.run(f"keelson init {flags}; keelson backup /backup.tar; keelson store put newest write")
+        production.run(f"keelson init {flags}; keelson backup /backup.tar --plaintext; keelson store put newest write")
         write(spare, "/backup.tar", read(production, "/backup.tar"))
         return production, spare
 
@@ -61,7 +61,7 @@ class Trial(Case):
         production.kubectl("create", "service", "loadbalancer", "web", "--tcp=80")
         arping = "busybox", "arping", "-c1", "-w1", "-I", "switch", "10.50.0.200"
         lab.until(lambda: "reply from" in lab.run(*arping, check=False).stdout, production.logs)
-        production.run("keelson backup /backup.tar")
+        production.run("keelson backup /backup.tar --plaintext")
         write(spare, "/backup.tar", read(production, "/backup.tar"))
         with spare.partitioned([production]):
             self.assertIn("load balancer IP 10.50.0.200", spare.fails("keelson restore /backup.tar"))
@@ -94,7 +94,7 @@ class OtherSite(Case):
         control.run("keelson init")
         node.join(control)
         create(control, lab.pod("web", "echo hello > /tmp/index.html; exec httpd -f -h /tmp", nodeName="n1"))
-        control.run("keelson backup /backup.tar")
+        control.run("keelson backup /backup.tar --plaintext")
         write(new, "/backup.tar", read(control, "/backup.tar"))
         control.power_off()
         self.enterContext(second_subnet())
@@ -118,7 +118,7 @@ class OtherSite(Case):
                            f"127.0.0.1:9090/api/v1/query?query=up&time={time}", check=False).stdout
 
         time = lab.until(lambda: json.loads(query(old) or "{}").get("data", {}).get("result"), old.logs)[0]["value"][0]
-        self.assertIn("the data of the add-on monitoring", old.run("keelson down; keelson backup /backup.tar"))
+        self.assertIn("the data of the add-on monitoring", old.run("keelson down; keelson backup /backup.tar --plaintext"))
         write(new, "/backup.tar", read(old, "/backup.tar"))
         new.run("keelson restore /backup.tar; keelson undo configmap/deleted --yes")
         self.assertEqual(new.kubectl("get", "configmap", "deleted", "-ojsonpath={.data.key}"), "value")
@@ -129,7 +129,7 @@ class OtherSite(Case):
         control, node, new = self.machines("c1", "n1", "new")
         control.run(f"keelson init --api-address {API_ADDRESS}")
         node.join(control)
-        control.run("keelson store put saved 1; keelson backup /backup.tar")
+        control.run("keelson store put saved 1; keelson backup /backup.tar --plaintext")
         write(new, "/backup.tar", read(control, "/backup.tar"))
         for host in control, node:
             host.power_off()
@@ -143,7 +143,7 @@ class OtherSite(Case):
     def test_files_that_flags_name_are_restored_or_required_first(self):
         old, new = self.machines("old", "new")
         write(old, "/etc/policy.yaml", POLICY)
-        old.run(f"keelson init {AUDIT}; keelson backup /backup.tar")
+        old.run(f"keelson init {AUDIT}; keelson backup /backup.tar --plaintext")
         files = untar(read(old, "/backup.tar"))
         old.power_off()
         write(new, "/backup.tar", with_checksums({name: data for name, data in files.items() if data != POLICY}))
@@ -157,7 +157,7 @@ class OtherSite(Case):
     @lab.slow(20)
     def test_status_shows_the_restored_backup_and_the_schedule(self):
         host, = self.machines("m1")
-        host.run("keelson up --members 1; keelson backup /backup.tar; keelson down --purge; keelson restore /backup.tar")
+        host.run("keelson up --members 1; keelson backup /backup.tar --plaintext; keelson down --purge; keelson restore /backup.tar")
         self.assertRegex(host.run("keelson status"), r"Backup: .* ago, /backup.tar\n")
 
 
@@ -174,7 +174,7 @@ class Rehearsal(Case):
         host.kubectl("rollout", "status", "statefulset/idle")
         create(host, *({"apiVersion": "example.com/v1", "kind": "Item", "metadata": {"name": f"i{n}"}} for n in range(210)))
         stored = len(host.run("keelson store get /registry/ --prefix --keys-only").split())
-        host.run("keelson backup /plain.tar; keelson backup /backup.tar --volumes")
+        host.run("keelson backup /plain.tar --plaintext; keelson backup /backup.tar --plaintext --volumes")
         before = host.traces(), self.namespaces(host)
         with Writer(host) as writer:
             output = host.run("keelson restore --rehearse /backup.tar")
@@ -213,7 +213,7 @@ class Rehearsal(Case):
             "versions": [version | {"storage": False}, version | {"name": "v2"}],
             "conversion": {"strategy": "Webhook",
                            "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"service": service}}}}}))
-        host.run("keelson backup /backup.tar; chown 1000 /backup.tar")
+        host.run("keelson backup /backup.tar --plaintext; chown 1000 /backup.tar")
         rehearse = "keelson restore --rehearse /backup.tar"
         self.assertRegex(host.run(f"setpriv --reuid 1000 --regid 1000 --clear-groups {rehearse}"),
                          "not checked +items.example.com")

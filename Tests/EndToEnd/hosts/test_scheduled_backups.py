@@ -59,7 +59,7 @@ class Schedule(test_backups.Case):
         self.assertRegex(host.run(f"keelson backup --verify {DIRECTORY}/backups/{newer} --passphrase-file /key"),
                          "Encrypted: +yes")
 
-        host.run("mkdir /small; mount -t tmpfs -o size=100m small /small; keelson backups config --directory /small"
+        host.run("mkdir /small; mount -t tmpfs -o size=100m small /small; keelson backups config --plaintext --directory /small"
                  " --retention 1 --passphrase-file ''; keelson backups run; fallocate -l 92m /small/filler")
         before = files(host, "/small")
         self.assertIn("not enough disk space", host.fails("keelson backups run"))
@@ -80,7 +80,7 @@ class Schedule(test_backups.Case):
         c1.run("keelson init")
         for host, roles in (c2, "all"), (s1, "store"), (n1, "node"):
             host.join(c1, roles)
-        c2.run("keelson backups config --interval 1m --directory /srv/new/backups/")
+        c2.run("keelson backups config --plaintext --interval 1m --directory /srv/new/backups/")
         self.assertIn("permission denied", n1.fails("keelson store get /backup-settings"))
         self.assertRegex(c1.run("keelson backups run"), r"/srv/new/backups/scheduled-c1-\w+-\w+\.tar")
         self.assertIn("saved in", s1.run(f"{UPGRADE}; keelson upgrade apply"))
@@ -100,9 +100,10 @@ class Schedule(test_backups.Case):
                 "claimRef": {"namespace": "default", "name": "db"}}
         create(host, {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "static"}, "spec": spec})
         host.run("keelson backups config --volumes --retention 1")
-        for command in "backups run", "backup /a.tar --volumes":
+        for command in "backups run", "backup /a.tar --volumes --plaintext":
             self.assertIn("1 PVC (default/db)", host.fails(f"keelson {command}"))
-        for command in "backups", "backup --verify /a.tar", "restore /a.tar --volumes-only":
+        self.assertIn("1 PVC (default/db)", host.fails("keelson restore /a.tar --volumes-only"))
+        for command in "backups", "backup --verify /a.tar":
             self.assertIn("1 PVC (default/db)", host.run(f"keelson {command} 2>&1"))
         self.assertRegex(host.fails("keelson status >&2"), "BackupIncomplete: .*default/db")
         removed = f"scheduled-old-{files(host)[0].split('-')[2]}-20200101T000000Z.tar"
@@ -119,7 +120,7 @@ class Schedule(test_backups.Case):
         self.assertEqual(host.run(f"grep -rl plain-text-value {DIRECTORY}/backups || true"), "")
         host.run(f"cp {DIRECTORY}/backups/* /backup; keelson backup --verify /backup"
                  f"; openssl rand -hex 32 | cat - {keys} > /rotated; keelson down --purge --delete-backups --yes")
-        self.assertIn("store encryption key file", host.fails("keelson restore /backup"))
+        self.assertIn("store-encryption.key", host.fails("keelson restore /backup"))
         host.run("keelson restore /backup --passphrase-file /rotated")
         self.assertEqual(host.run("keelson store get secret --print-value-only"), "plain-text-value\n")
 
@@ -129,10 +130,10 @@ class Schedule(test_backups.Case):
         keys = f"{DIRECTORY}/pki/store-encryption.key"
         host.run(f"mkdir -m 700 {DIRECTORY}/pki; openssl rand -base64 32 > {keys}"
                  f"; keelson store up --members 1; keelson store down; mv {keys} /key")
-        error = host.fails("keelson backup /backup")
+        error = host.fails("keelson backup /backup --plaintext")
         self.assertIn(f"check {keys}", error)
         self.assertNotIn("deadline", error)
-        self.assertIn("verified", host.run(f"mv /key {keys}; keelson backup /backup"))
+        self.assertIn("verified", host.run(f"mv /key {keys}; keelson backup /backup --plaintext"))
 
     @lab.slow(30)
     def test_hosts_without_the_key_or_without_a_control_plane_write_no_plain_backup(self):
@@ -153,9 +154,9 @@ class Schedule(test_backups.Case):
         host, = self.machines("m1")
         host.run("keelson up --members 1; keelson backups config --schedule off"
                  "; mkdir /nfs /manual; echo 'server:/export /nfs nfs noauto' > /etc/fstab")
-        self.assertIn("/nfs is in /etc/fstab, but is not mounted", host.fails("keelson backups config --directory /nfs/a"))
+        self.assertIn("/nfs is in /etc/fstab, but is not mounted", host.fails("keelson backups config --plaintext --directory /nfs/a"))
         for share in "/nfs", "/manual":
-            host.run(f"mount -t tmpfs share {share}; keelson backups config --directory {share}/a; keelson backups run; umount {share}")
+            host.run(f"mount -t tmpfs share {share}; keelson backups config --plaintext --directory {share}/a; keelson backups run; umount {share}")
             self.assertIn("mounted", host.fails("keelson backups run"))
             self.assertEqual(files(host, share), [])
 
@@ -180,7 +181,8 @@ class Schedule(test_backups.Case):
         host.run("keelson up --members 1; keelson backups run; keelson backups __scheduled")
         self.assertEqual(len(files(host)), 1)
         host.run("keelson certs rotate-ca; keelson backups __scheduled")
-        saved = test_backups.untar(read(host, record(host, "localhost")["lastSuccess"]["location"]))
+        archive = read(host, record(host, "localhost")["lastSuccess"]["location"])
+        saved = test_backups.untar(test_backups.decrypt(archive, host.run("keelson backups export-key -").strip().encode()))
         self.assertEqual(saved["cluster/pki/api-ca.crt"], (host.disk / "pki/api-ca.crt").read_bytes())
 
     @lab.slow(30)
@@ -188,7 +190,7 @@ class Schedule(test_backups.Case):
         c1, c2, new = self.machines("c1", "c2", "new")
         c1.run("keelson init --runtime process")
         c2.join(c1, "control-plane")
-        self.assertIn("no store encryption key", c2.run("keelson backup /backup.tar"))
+        self.assertIn("no store encryption key", c2.run("keelson backup /backup.tar --plaintext"))
         write(new, "/backup.tar", read(c2, "/backup.tar"))
         for host in c1, c2:
             host.power_off()
@@ -237,7 +239,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         node.join(control)
         self.start(control, node)
         expected = self.run_in(node, self.data(control, "files"), f"{self.FILL}; {self.DESCRIBE}")
-        control.run("keelson backup /plain.tar; keelson backup /backup.tar --volumes")
+        control.run("keelson backup /plain.tar --plaintext; keelson backup /backup.tar --plaintext --volumes")
         self.assertIn("without --volumes", control.fails("keelson restore /plain.tar --volumes --yes"))
         self.assertIn("its node n1 is running", control.run("keelson restore /backup.tar --volumes-only"))
         write(new, "/backup.tar", read(control, "/backup.tar"))
@@ -246,7 +248,8 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
 
         self.assertIn("node role", new.fails("keelson restore /backup.tar --volumes --roles store,control-plane"))
         self.assertFalse((new.disk / "cluster.json").exists())
-        new.run("keelson restore /backup.tar --volumes --roles all")
+        self.assertIn("default/files on n1", new.fails("keelson restore /backup.tar --volumes --roles all"))
+        new.run("keelson restore /backup.tar --volumes-only --yes")
         logs = lab.until(lambda: new.kubectl("exec", "pair-0", "--", "tail", "-qn1", "/a/log", "/b/log", check=False),
                          lambda: new.kubectl("describe", "pods"))
         first, second = map(int, logs.split())
@@ -276,13 +279,13 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         control.run("keelson init")
         node.join(control)
         self.start_idle(control, kept=control, lost=node)
-        control.run("keelson backups config --volumes --retention 1; keelson backups run")
+        control.run("keelson backups config --plaintext --volumes --retention 1; keelson backups run")
         complete = record(control, "c1")["lastSuccess"]["location"]
         node.power_off()
         for command in "keelson backups run", "keelson hosts remove n1 --force; keelson backups run":
             self.assertIn("1 PVC (default/lost)", control.fails(command))
         self.assertIn("BackupIncomplete", test_backups.findings(control))
-        self.assertIn("existing backup was kept", control.fails(f"keelson backup {complete} --volumes --overwrite"))
+        self.assertIn("existing backup was kept", control.fails(f"keelson backup {complete} --plaintext --volumes --overwrite"))
         self.assertEqual([self.saved_claims(control, f"{DIRECTORY}/backups/{name}") for name in files(control)],
                          [["default/kept", "default/lost"], ["default/kept"]])
         control.run(f"keelson restore {complete} --volumes-only; keelson backups run")
@@ -295,7 +298,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         host.run("keelson init")
         self.start_idle(host, deep=host, other=host)
         host.run(f"cd {self.data(host, 'deep')}; mkdir -p {'/'.join(['x' * 200] * 21)}")
-        self.assertIn("1 PVC (default/deep)", host.fails("keelson backup /backup.tar --volumes"))
+        self.assertIn("1 PVC (default/deep)", host.fails("keelson backup /backup.tar --plaintext --volumes"))
         self.assertEqual(self.saved_claims(host, "/backup.tar"), ["default/other"])
 
     @lab.slow(40)
@@ -305,7 +308,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         create(host, claim("files"), stateful_set("idle", "exec sleep 3600", ["files"]))
         host.kubectl("rollout", "status", "statefulset/idle")
         old = f"{self.data(host, 'files')}/file"
-        host.run(f"echo saved > {old}; keelson backup /backup.tar --volumes; echo old > {old}; keelson down")
+        host.run(f"echo saved > {old}; keelson backup /backup.tar --plaintext --volumes; echo old > {old}; keelson down")
         host.environment["KEELSON_DIR"] = f"{DIRECTORY}/other"
         host.run(f"mkdir $KEELSON_DIR; cp {DIRECTORY}/registries.yaml $KEELSON_DIR; keelson restore /backup.tar --volumes")
         lab.until(lambda: host.run("keelson exec idle-0 -- cat /files/file || true") == "saved\n",
@@ -328,7 +331,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         def begin():
             host.run("chmod +x /usr/local/bin/cp; rm -f /copying; touch /hold")
             backup = self.enterContext(subprocess.Popen(
-                host.command("echo $$ > /client; exec keelson backup /backup.tar --volumes --overwrite"),
+                host.command("echo $$ > /client; exec keelson backup /backup.tar --plaintext --volumes --overwrite"),
                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             self.addCleanup(host.run, "rm -f /hold")
             lab.until(lambda: host.run("ls /").count("copying"), host.logs)
@@ -352,7 +355,7 @@ os.setxattr("dir", "system.posix_acl_default", struct.pack("<I", 2) + b"".join(s
         backup, frozen = begin()
         host.run(f"kill -9 $(cut -d' ' -f1 {DIRECTORY}/run/supervise.lock {DIRECTORY}/run/m1.pid)")
         lab.until(lambda: size() > frozen, host.logs)
-        host.run("rm /hold; keelson up; keelson backup /backup.tar --volumes --overwrite")
+        host.run("rm /hold; keelson up; keelson backup /backup.tar --plaintext --volumes --overwrite")
         self.assertEqual(host.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0")
 
         token = host.kubectl("create", "token", "default").strip()

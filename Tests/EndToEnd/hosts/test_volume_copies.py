@@ -91,7 +91,7 @@ for step in range(1, 10**9):
         for _ in range(3):
             lab.until(lambda: all(lab.run("find", f"{each}/old/large", "-not", "-newerct", "3 seconds ago").stdout
                                   for each in directories.values()), "the age of the large file")
-            host.run(f"keelson backup {DIRECTORY}/backup.tar --volumes --overwrite")
+            host.run(f"keelson backup {DIRECTORY}/backup.tar --plaintext --volumes --overwrite")
             entries = test_backups.untar((host.disk / "backup.tar").read_bytes())
             for volume in json.loads(entries["volumes/index.json"])["volumes"]:
                 name, prefix = volume["claim"].split("/")[1], f"volumes/{volume['part']}.tar"
@@ -163,7 +163,7 @@ class Transfer(Case):
     def test_a_move_can_be_repeated_after_the_restore_of_an_older_backup(self):
         control, _, target = self.cluster()
         move = "keelson hosts move-claim default/data --node n2 --yes"
-        control.run(f"keelson backup /backup.tar; {move}")
+        control.run(f"keelson backup /backup.tar --plaintext; {move}")
         target.run(f"echo newest > {self.path(control, 'data')}/mark")
         control.run("keelson restore /backup.tar --yes")
         lab.until(lambda: "move-claim" in control.run("keelson why pvc/data || true"), control.logs)
@@ -177,7 +177,7 @@ class Transfer(Case):
         host, = self.machines("m1")
         host.run("setpriv --bounding-set=-sys_resource keelson init")
         self.start(host, host, claim("data"), stateful_set("db", "exec sleep 3600", ["data"]))
-        host.run("keelson backup /backup.tar --volumes")
+        host.run("keelson backup /backup.tar --plaintext --volumes")
         host.kubectl("patch", "pvc", "data", "-p", json.dumps({"spec": {"resources": {"requests": {"storage": "64Mi"}}}}))
         host.kubectl("wait", "--for=condition=FileSystemResizePending", "pvc/data")
         host.run("keelson restore /backup.tar --claim default/data --yes")
@@ -189,7 +189,7 @@ class Transfer(Case):
         self.start(control, source, claim("other"), stateful_set("other", "exec sleep 3600", ["other"]))
         mark = "echo {} | tee " + " ".join(f"{self.path(control, name)}/mark" for name in ("data", "other"))
         source.run(mark.format("saved"))
-        control.run("keelson backup /backup.tar --volumes")
+        control.run("keelson backup /backup.tar --plaintext --volumes")
         source.run(mark.format("later"))
         restore = "keelson restore /backup.tar --claim default/data"
         for flags, message in [("", "use --yes"), ("--node n9", "does not exist"), ("--claim x", "NAMESPACE/NAME"),
@@ -237,7 +237,7 @@ class Transfer(Case):
         host.run("keelson init")
         self.start(host, host, *map(claim, "ab"), stateful_set("pair", "exec sleep 3600", ["a", "b"]))
         mark = f"echo {{}} | tee {self.path(host, 'a')}/mark {self.path(host, 'b')}/mark"
-        host.run(f"{mark.format('saved')}; keelson backup /backup.tar --volumes; {mark.format('later')}")
+        host.run(f"{mark.format('saved')}; keelson backup /backup.tar --plaintext --volumes; {mark.format('later')}")
         write(host, "/usr/local/bin/tar", b'#!/bin/sh\nmkdir /once && exec /usr/bin/tar "$@"\n')
         host.run("chmod +x /usr/local/bin/tar")
         restore = "keelson restore /backup.tar --claim default/a --claim default/b --yes"
@@ -302,7 +302,7 @@ class StoppedHost(Case):
         host.run(f"echo saved > {self.path(host, 'data')}/file; keelson store put last write; keelson down")
         state = f"cd {DIRECTORY}; find store -type f -exec cksum {{}} +; ls run"
         before = host.traces(), host.run(state)
-        host.run("keelson backup /backup.tar --volumes")
+        host.run("keelson backup /backup.tar --plaintext --volumes")
         self.assertEqual((host.traces(), host.run(state)), before)
         write(new, "/backup.tar", read(host, "/backup.tar"))
         new.run("keelson restore /backup.tar --volumes")
@@ -316,7 +316,7 @@ class StoppedHost(Case):
         write(host, "/usr/local/bin/cp", b"#!/bin/sh\nwhile [ -e /hold ]; do sleep 0.1; done; exit 1\n")
         host.run("chmod +x /usr/local/bin/cp; touch /hold")
         for signal in "TERM", "INT", "HUP":
-            with subprocess.Popen(host.command("echo $$ > /client; exec env --default-signal keelson backup /out --volumes"),
+            with subprocess.Popen(host.command("echo $$ > /client; exec env --default-signal keelson backup /out --plaintext --volumes"),
                                   stdout=subprocess.DEVNULL):
                 lab.until(lambda: "partial" in host.run("ls /out"), "the partial file")
                 host.run(f"kill -{signal} $(cat /client)")

@@ -192,7 +192,7 @@ class AuditLog(Case):
     def test_doctor_names_the_backups_from_before_encryption(self):
         def report():
             return self.cluster.keelson("doctor", "--production", check=False).stdout
-        self.cluster.keelson("backups", "config", "--schedule=on")
+        self.cluster.keelson("backups", "config", "--schedule=on", "--plaintext")
         self.cluster.keelson("backups", "run")
         unencrypted = list(Path(self.cluster.folder, "backups").glob("*.tar"))
         passphrase = Path(lab.SCRATCH, "passphrase")

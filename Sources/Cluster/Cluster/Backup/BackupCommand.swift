@@ -12,7 +12,10 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson backup", operands: "[FILE | s3://BUCKET/KEY]")
     flags.declare(
       "passphrase-file", .text,
-      help: "file with a passphrase or a random key with which the backup is encrypted")
+      help: "file with a passphrase that encrypts the backup instead of the cluster's backup key")
+    flags.declare(
+      "plaintext", .boolean,
+      help: "do not encrypt the backup, which contains all Secrets and the private keys of the CAs")
     flags.declare("overwrite", .boolean, help: "replace FILE if it exists")
     flags.declare(
       "verify", .boolean, help: "verify and describe the backup in FILE instead of writing one")
@@ -32,11 +35,18 @@ extension Command {
       return 0
     }
     let directory = try ClusterDirectory(clusterPath(values))
-    let (passphrase, volumes) = (try values.backupPassphrase(), values.boolean("volumes"))
+    let (isPlaintext, volumes) = (try values.requestsPlaintextBackups(), values.boolean("volumes"))
     var backup = ClusterBackup(
       plan: try ClusterPlan.readExisting(in: directory), directory: directory, loop: loop,
-      passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
+      passphrase: try values.backupPassphrase(), overwrites: values.boolean("overwrite"),
+      steps: steps)
     backup.keepsReserve = volumes
+    if backup.passphrase == nil, !isPlaintext {
+      if !backup.plan.hasCAKeys { try backup.plan.requireControlPlane() }
+      let key = try await BackupKey(backup.access)
+      try key.requireExported()
+      backup.passphrase = key.passphrase
+    }
     let stopped = try await TemporaryStoreMembers(ifNeededBy: backup)
     defer { stopped?.stopAndRemoveFiles() }
     backup.endpoints = stopped?.endpoints
@@ -44,16 +54,11 @@ extension Command {
     if let s3 = try S3Backup(values.operands.first, values: values) {
       archive = try await s3.write(backup, includingVolumes: volumes)
     } else {
-      let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
+      let path = try backupPath(values.operands.first, isEncrypted: !isPlaintext)
       archive = try await backup.write(to: path, includingVolumes: volumes)
     }
     steps.printHeading(archive.summary)
     archive.omittedVolumes?.warn(about: "the backup")
-    if passphrase == nil, (try? directory.storeKey()) != nil {
-      printError(
-        "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
-      )
-    }
     for reason in archive.omittedHostData {
       printError("Warning: the backup does not contain \(reason)")
     }

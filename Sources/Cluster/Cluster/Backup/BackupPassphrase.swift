@@ -8,6 +8,7 @@ import Linux
 /// The secret that encrypts a backup archive.
 struct BackupPassphrase: Sendable {
   let contents: Bytes
+  private var isRandomKey = false
 
   private static let bytesMax = 4096
 
@@ -17,6 +18,11 @@ struct BackupPassphrase: Sendable {
 
   init(secret: Bytes) {
     contents = Bytes(joining: [secret, "\r\n"])
+  }
+
+  init(randomKey: Bytes) {
+    self.init(secret: randomKey)
+    isRandomKey = true
   }
 
   /// Reads a passphrase or a random key.
@@ -38,6 +44,13 @@ struct BackupPassphrase: Sendable {
     }
   }
 
+  /// Returns the parameters for a new archive. A random key cannot be guessed, so deriving from it
+  /// need not be slow.
+  func makeKeyParameters() -> BackupKeyParameters {
+    let salt = SecureRandom.bytes(BackupKeyParameters.saltBytes)
+    return isRandomKey ? .init(salt: salt, iterations: 1) : .init(salt: salt)
+  }
+
   /// The contents without a final line ending.
   var secret: Bytes {
     var secret = contents.array
@@ -53,7 +66,7 @@ struct BackupPassphrase: Sendable {
     return Bytes(bytes).text
   }
 
-  /// The entries of the file, if it is a store key file.
+  /// The entries of the file, if it is a key file.
   fileprivate var storeKeys: [String] {
     text.split(byte: "\n").map { String($0.prefix { $0 != "#" }.filter { !$0.isWhitespace }) }
       .filter { $0 == "none" || Hex.decode($0)?.count == 32 || Base64.decode($0)?.count == 32 }
@@ -61,7 +74,7 @@ struct BackupPassphrase: Sendable {
 
   /// The secrets to try for decryption. An editor may have saved the file again since the backup.
   fileprivate var candidates: [Bytes] {
-    let variants = [text, text + "\n", "\u{FEFF}" + text] + storeKeys.prefix(16)
+    let variants = [text, text + "\n", "\u{FEFF}" + text] + storeKeys
     var seen: Set<Bytes> = [Bytes()]
     return ([secret] + variants.map { Bytes($0) }).filter { seen.insert($0).inserted }
   }
@@ -74,7 +87,7 @@ struct BackupPassphrase: Sendable {
 /// A cipher that uses the first variant of a passphrase that decrypts a message.
 final class PassphraseCipher: BackupCipher {
   private let passphrase: BackupPassphrase
-  private let parameters: BackupKeyParameters
+  let parameters: BackupKeyParameters
   private var key: SymmetricKey?
 
   init(_ passphrase: BackupPassphrase, _ parameters: BackupKeyParameters) {
@@ -100,19 +113,13 @@ final class PassphraseCipher: BackupCipher {
 }
 
 extension ClusterDirectory {
-  /// Returns the store's encryption key file. Each of its keys can decrypt the backups that were
-  /// encrypted with that key.
-  func storeKeyFilePassphrase() throws -> BackupPassphrase? {
-    let path = privateKeyFile("store-encryption")
-    return Files.exists(path) ? BackupPassphrase(contents: try Files.read(path)) : nil
-  }
-
   /// Returns the key with which this host encrypts the store, as it is written in the key file.
   func storeKey() throws -> Bytes? {
-    guard let file = try storeKeyFilePassphrase() else { return nil }
-    guard let first = file.storeKeys.first else {
+    let path = privateKeyFile("store-encryption")
+    guard Files.exists(path) else { return nil }
+    guard let first = BackupPassphrase(contents: try Files.read(path)).storeKeys.first else {
       throw CommandError(
-        "\(privateKeyFile("store-encryption")) contains no valid key",
+        "\(path) contains no valid key",
         advice: "see 'keelson help encryption'")
     }
     return first == "none" ? nil : Bytes(first)
@@ -122,5 +129,12 @@ extension ClusterDirectory {
 extension FlagValues {
   func backupPassphrase() throws -> BackupPassphrase? {
     isGiven("passphrase-file") ? try BackupPassphrase(file: text("passphrase-file")) : nil
+  }
+
+  func requestsPlaintextBackups() throws -> Bool {
+    guard boolean("plaintext"), nonEmptyText("passphrase-file") != nil else {
+      return boolean("plaintext")
+    }
+    throw InvalidFlagError("--plaintext cannot be combined with --passphrase-file")
   }
 }

@@ -32,8 +32,7 @@ final class BackupWriter {
   init(path: String, manifest: BackupManifest, passphrase: BackupPassphrase?, steps: StepPrinter?)
     throws
   {
-    let parameters = BackupKeyParameters(salt: SecureRandom.bytes(BackupKeyParameters.saltBytes))
-    let key = passphrase.map { PassphraseCipher($0, parameters) }
+    let key = passphrase.map { PassphraseCipher($0, $0.makeKeyParameters()) }
     // Each writer has a file of its own, so that it never writes into another's archive.
     let partialPath = "\(path).\(Hex.encode(SecureRandom.bytes(4)))\(Self.partialSuffix)"
     file = try CommandError.withContext("cannot create the backup \(path)") {
@@ -41,7 +40,7 @@ final class BackupWriter {
       return try Files.open(partialPath, [.write, .create, .exclusive], mode: 0o600)
     }
     (self.path, self.partialPath, self.key, self.steps) = (path, partialPath, key, steps)
-    encoder = BackupEncoder(manifest, key: key.map { (parameters, $0) }) { Digest(.sha256) }
+    encoder = BackupEncoder(manifest, key: key.map { ($0.parameters, $0) }) { Digest(.sha256) }
     progress = BackupProgress("writing", steps: steps)
   }
 

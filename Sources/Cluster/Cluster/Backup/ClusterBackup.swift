@@ -47,14 +47,15 @@ struct ClusterBackup {
     }
     steps?.printStep("store", "saved revision \(revision) from \(endpoint)")
     // Read the files after the snapshot, so that the host history includes every host in it.
-    for (name, contents) in try directory.withFilesLocked(clusterFiles) {
+    var omissions: [String] = []
+    for (name, contents) in try directory.withFilesLocked({ try clusterFiles(&omissions) }) {
       try writer.beginEntry(BackupFormat.clusterPrefix + name)
       try writer.write(contents)
     }
     try await addEntries(writer, endpoints == nil ? plan.endpoints : [endpoint])
     if includesHostData {
       try HostDataBackup(plan: plan, directory: directory, steps: steps)
-        .write(to: writer, on: Files.directory(of: path))
+        .write(to: writer, on: Files.directory(of: path), after: omissions)
     }
     return try writer.finish(overwrites: overwrites)
   }
@@ -100,7 +101,9 @@ struct ClusterBackup {
     }
   }
 
-  private func clusterFiles() throws -> [(name: String, contents: Bytes)] {
+  /// Adds the reason for each unreadable file of a flag to `omissions`.
+  private func clusterFiles(_ omissions: inout [String]) throws -> [(name: String, contents: Bytes)]
+  {
     var files: [(name: String, contents: Bytes)] = []
     var pending = BackupFormat.settingsFiles + ["pki", "addons"]
     while let name = pending.popLast() {
@@ -124,7 +127,7 @@ struct ClusterBackup {
       do throws(Errno) {
         files.append((file.entry, try Files.read(file.path)))
       } catch {
-        printError("Warning: cannot back up \(file.path), which --\(file.flag) names: \(error)")
+        omissions.append("the file of --\(file.flag): cannot read \(file.path): \(error)")
       }
     }
     let names = Set(files.map(\.name))

@@ -29,7 +29,7 @@ final class UnverifiedBackupFile {
     if passphrase == nil, let start = try? source.file.read(64, at: 0),
       BackupFormat.isEncrypted(start: start)
     {
-      source.passphrase = try ClusterDirectory(clusterPath(values)).storeKeyFilePassphrase()
+      source.passphrase = try ClusterDirectory(clusterPath(values)).localBackupKeys()
     }
     return source
   }

@@ -19,7 +19,7 @@ struct ProductionChecks {
     await report.runCheck("backups") { try await checkBackups() }
     await report.runCheck("encryption") { try checkEncryption() }
     await report.runCheck("audit") { try checkAuditLog() }
-    await report.runCheck("host access") { try checkHostAccess() }
+    await report.runCheck("host access") { try checkJoinTokens() }
     await report.runCheck("monitoring") { try checkMonitoring() }
     await WorkloadChecks(store: store).run(into: &report)
   }
@@ -76,8 +76,12 @@ struct ProductionChecks {
     if settings.s3 == nil, let path = settings.directory {
       destination = .warning("make sure that \(path) is on another machine", fix: "or " + upload)
     }
+    let host = try await HostBackupSettings(settings, access: store)
     return [
       destination, try checkBackupEncryption(settings),
+      .expect(
+        !host.needsKeyExport, "backups need no key that exists only in the cluster",
+        else: "the backup key has not been exported", fix: BackupKey.exportAdvice),
       settings.includesVolumes
         ? .passed("backups include volumes")
         : .warning(
@@ -87,9 +91,9 @@ struct ProductionChecks {
   }
 
   private func checkBackupEncryption(_ settings: BackupSettings) throws -> CheckResult {
-    guard try settings.passphrase != nil || store.directory.storeKey() != nil else {
+    guard !settings.isPlaintext else {
       return .failed(
-        "backups are not encrypted", fix: "run 'keelson backups config --passphrase-file FILE'")
+        "backups are not encrypted", fix: "run 'keelson backups config --plaintext=false'")
     }
     let series = BackupSeries.Kind.allCases.map(plan.backupSeries)
     let directories = Set([store.directory.backups, settings.directory].compactMap { $0 })
@@ -136,19 +140,14 @@ struct ProductionChecks {
     ]
   }
 
-  private func checkHostAccess() throws -> [CheckResult] {
-    let isOff = Self.flagValue(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
-    let command =
-      (plan.membership == nil ? "keelson up" : "keelson settings set")
-      + " --agent-flag host-processes=off"
-    let hasToken = try JoinTokenExpiryFile(store.directory).isInFuture()
+  private func checkJoinTokens() throws -> [CheckResult] {
+    let tokens = JoinTokenExpiryFile(store.directory)
+    let fix = "run 'keelson token list', and 'keelson token delete ID'"
+    guard try tokens.isInFuture() else { return [.passed("no join token is valid")] }
     return [
-      .expect(
-        isOff, "pods cannot run directly on this host", else: "pods can run directly on this host",
-        fix: "run '\(command)'"),
-      .expect(
-        !hasToken, "no join token is valid", else: "a join token is still valid",
-        fix: "run 'keelson token list', and 'keelson token delete ID'"),
+      try tokens.isInFuture(by: .seconds(86_400))
+        ? .failed("a join token is valid for more than a day", fix: fix)
+        : .warning("a join token is still valid, but expires within a day", fix: fix)
     ]
   }
 

@@ -15,11 +15,12 @@ struct JoinTokenExpiryFile {
 
   private var path: String { directory.run + "/" + Self.fileName }
 
-  func isInFuture() throws -> Bool {
+  /// Whether a token is still valid after `delay`.
+  func isInFuture(by delay: Duration = .zero) throws -> Bool {
     guard Files.exists(path), let milliseconds = Int64(try Files.read(path).text) else {
       return false
     }
-    return Machine.wallTime().milliseconds < milliseconds
+    return Machine.wallTime().milliseconds + delay.milliseconds < milliseconds
   }
 
   func update(from store: HostStore) async throws {

@@ -24,21 +24,21 @@ struct PreUpgradeBackup {
       backup.endpoints = stopped?.endpoints
       var access = backup.access
       if stopped != nil { access.endpoints = [try await backup.mostUpToDateMember().endpoint] }
-      let settings = try await StoredBackupSettings(from: access).settings.effectiveSettings(
-        in: directory)
+      var settings = try await StoredBackupSettings(from: access).settings
       if !plan.hasCAKeys, try directory.storeKey() != nil {
         return steps.printStep(
           "backup", "skipped: a snapshot of the encrypted store would be plain")
       }
-      try await settings.requireEncryptionIfStoreEncrypted(access)
       // A snapshot is not encrypted, so it is written only to the default directory on this host,
       // which already has the same data.
-      let (parent, format) =
-        plan.hasCAKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
+      if !plan.hasCAKeys { (settings.isPlaintext, settings.directory) = (true, nil) }
+      let host = try await HostBackupSettings(settings, access: access)
+      try await host.requireEncryptionIfStoreEncrypted(access)
       let target = try BackupDirectory(
-        parent ?? directory.backups, series: plan.backupSeries(.preUpgrade))
-      let path = try await target.unusedPath(format, loop: loop)
-      backup.passphrase = settings.backupPassphrase
+        host.settings.directory ?? directory.backups, series: plan.backupSeries(.preUpgrade))
+      let path = try await target.unusedPath(
+        plan.hasCAKeys ? host.format : .storeSnapshot, loop: loop)
+      backup.passphrase = host.passphrase
       if plan.hasCAKeys {
         _ = try await backup.write(to: path)
       } else {

@@ -31,8 +31,8 @@ public enum BackupArchiveError: Error, Hashable, Sendable, CustomStringConvertib
     case .newerFormat: "use the Keelson version that wrote the archive"
     case .truncated, .damaged, .invalidPath: "copy the file again, or use another backup"
     case .passphraseRequired, .wrongPassphrase:
-      "specify --passphrase-file with the backup's passphrase; an automatic backup without one "
-        + "needs the store encryption key file of the host that wrote it"
+      "specify --passphrase-file with the backup's passphrase, the file from 'keelson backups "
+        + "export-key', or pki/backup.key or pki/store-encryption.key of the host that wrote it"
     case .notEncrypted: "if you trust the file, omit --passphrase-file"
     case .tooManyEntries: "back up fewer volumes at a time"
     }

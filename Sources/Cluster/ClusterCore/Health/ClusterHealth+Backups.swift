@@ -18,7 +18,7 @@ extension ClusterHealth {
   var backupFindings: [HealthFinding] {
     [
       duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
-      pausedBackups, failedTestRestores,
+      pausedBackups, backupsAwaitingKeyExport, failedTestRestores,
     ].flatMap(\.self)
   }
 
@@ -39,6 +39,17 @@ extension ClusterHealth {
     return [
       HealthFinding(.backupsPaused, BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)
     ]
+  }
+
+  private var backupsAwaitingKeyExport: [HealthFinding] {
+    scheduledBackups.filter(\.awaitsKeyExport).map {
+      HealthFinding(
+        .backupsPaused, host: $0.host,
+        "the backups of \($0.host) stay in the cluster directory, because their key has not been "
+          + "exported",
+        fix: "run 'keelson backups export-key FILE' on that host, and keep FILE outside the cluster"
+      )
+    }
   }
 
   var testRestoreText: String? {

@@ -55,6 +55,8 @@ extension ClusterHealth {
       "\(UnitFormatter.formatDuration(seconds: ageInSeconds(of: success.time))) ago, \(success.location)"
       + (isSingleHost ? "" : " (\(host))")
       + (success.omittedVolumes.map { "; incomplete, without \($0.text)" } ?? "") + schedule
+      + (scheduledBackups.contains(where: \.needsKeyExport)
+        ? "; a copy needs the key from 'keelson backups export-key FILE'" : "")
   }
 
   /// The ID of the host's first problem, `OK`, or `Unknown` if the host did not report.

@@ -26,7 +26,7 @@ public struct ClusterLayout: Sendable {
 
   /// The files that backups need in order to be restored. They outlive the cluster, because its
   /// backups may be anywhere.
-  public static let backupKeys = ["pki/store-encryption.key"]
+  public static let backupKeys = ["pki/backup.key", "pki/store-encryption.key"]
 
   public init(
     members: Set<String>, nodes: Set<String>, addOns: Set<String>, backups: [BackupSeries]

@@ -26,10 +26,10 @@ struct HostDataBackup {
 
   private static let attemptsMax = 10
 
-  /// `destination` is the directory of the archive.
-  func write(to writer: BackupWriter, on destination: String) throws {
+  /// `destination` is the directory of the archive. `earlier` are the omissions to record too.
+  func write(to writer: BackupWriter, on destination: String, after earlier: [String]) throws {
     let addOns = AddOn.all.map(\.name)
-    var omissions = ""
+    var omissions = earlier.map { $0 + "\n" }.joined()
     for data in [.history] + addOns.map(HostDataDirectory.addOn) {
       guard let root = data.path(plan, in: directory), Files.exists(root) else { continue }
       do {

@@ -24,8 +24,9 @@ struct HostDataRestore {
     }
   }
 
-  func install() {
-    guard !targets.isEmpty else { return }
+  /// Returns whether everything was restored.
+  func install() -> Bool {
+    guard !targets.isEmpty else { return true }
     do {
       try extractToStaging()
       for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
@@ -34,11 +35,13 @@ struct HostDataRestore {
         try Files.syncDirectory(Files.directory(of: path))
         steps.printStep("data", "restored \(data)")
       }
+      return true
     } catch {
       for (data, path) in targets where (try? Files.list(path))?.isEmpty != false {
         try? Files.removeTree(path + Self.stagingSuffix)
         printError("Warning: the restore continues without \(data): \(error)")
       }
+      return false
     }
   }
 

@@ -16,16 +16,18 @@ struct ClusterRestore {
   let steps: StepPrinter
   /// Whether volumes are restored afterward, which requires a node on this host.
   var requiresNode = false
+  /// Whether the history or an add-on's data could not be restored.
+  private(set) var lacksHostData = false
 
   /// Returns after the cluster is ready.
-  func run() async throws -> RestoredHostConfiguration {
+  mutating func run() async throws -> RestoredHostConfiguration {
     do { return try await restore() } catch let rejection as RestoreRejection {
       throw CommandError(
         "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }
   }
 
-  private func restore() async throws -> RestoredHostConfiguration {
+  private mutating func restore() async throws -> RestoredHostConfiguration {
     let initialStart = try makeClusterStarter(isStoreOnly: false)
     try initialStart.runPreflightChecks()
     let lock = try initialStart.acquireLock()
@@ -65,7 +67,7 @@ struct ClusterRestore {
     return target
   }
 
-  private func perform(
+  private mutating func perform(
     _ step: RestoreStep, target: RestoredHostConfiguration, store: StoreDataRestore,
     existing: ClusterPlan?,
     lock: borrowing FileDescriptor
@@ -82,8 +84,9 @@ struct ClusterRestore {
     case .installFiles:
       try BackupFileRestorer(archive: archive, target: target, directory: directory, steps: steps)
         .install()
-      try HostDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
-        .install()
+      lacksHostData = try !HostDataRestore(
+        archive: archive, plan: target.plan, directory: directory, steps: steps
+      ).install()
     case .replaceStore: try store.replaceMemberData()
     case .updateHosts:
       try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, starter: start) }?

@@ -9,7 +9,9 @@ extension Command {
     operands: .files
   ) {
     var flags = FlagSet.forClusterCommand("keelson restore", operands: "FILE | s3://BUCKET/KEY")
-    flags.declare("passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
+    flags.declare(
+      "passphrase-file", .text,
+      help: "file with the passphrase or the exported key (default: the keys on this host)")
     flags.declare(
       "yes", letter: "y", .boolean,
       help: "replace the data of the cluster or of a PVC without asking for confirmation")
@@ -72,11 +74,14 @@ extension Command {
     if let volumes {
       let plan = try ClusterPlan.readExisting(in: directory)
       try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
-        .run(volumes, from: archive)
+        .run(volumes, from: archive, isConfirmed: values.boolean("yes"))
     }
-    steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
+    let isComplete = !restore.lacksHostData && (volumes == nil || archive.omittedVolumes == nil)
+    steps.printHeading(
+      "Restored in \(formatSeconds(steps.elapsed)) s"
+        + (isComplete ? "." : ", without the data that the warnings name."))
     for line in target?.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
-    return 0
+    return isComplete ? 0 : 1
   }
 }
 

@@ -27,7 +27,8 @@ struct BackupSettingsFlags {
     flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
     flags.declare(
       "passphrase-file", .text,
-      help: "file with the passphrase that encrypts the backups; \"\" removes the passphrase")
+      help: "file with the passphrase that encrypts the backups; \"\" selects the backup key")
+    flags.declare("plaintext", .boolean, help: "do not encrypt the backups")
     flags.declare(
       "s3", .text,
       help: "also upload the backups to s3://BUCKET/PREFIX, with the credentials in "
@@ -111,6 +112,10 @@ struct BackupSettingsFlags {
         try BackupPassphrase(file: $0).secret
       }
     }
+    if values.isGiven("plaintext") || values.isGiven("passphrase-file") {
+      settings.isPlaintext = try values.requestsPlaintextBackups()
+      if settings.isPlaintext { settings.passphrase = nil }
+    }
     if values.nonEmptyText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
       throw InvalidFlagError("--\(flag) requires --s3 s3://BUCKET/PREFIX")
     }
@@ -123,9 +128,15 @@ struct BackupSettingsFlags {
     if values.boolean("resume") || !hasInheritedDestination { settings.isPaused = false }
   }
 
+  /// Whether a flag changes where the backups go, or how they are encrypted.
+  var changesStorage: Bool {
+    ["directory", "s3", "passphrase-file", "plaintext"].contains(where: values.isGiven)
+  }
+
   /// Describes the settings without their secrets.
   static func summary(_ settings: BackupSettings, directory: ClusterDirectory) throws -> String {
-    let usesStoreKey = try settings.passphrase == nil && directory.storeKey() != nil
+    let key =
+      try directory.storeKey() == nil ? "the backup key" : "this host's store encryption key"
     func onOffText(_ isOn: Bool) -> String { isOn ? "on" : "off" }
     let s3 = settings.s3.map {
       "\($0.location) at \($0.connectionSettings.endpoint) (\($0.connectionSettings.region))"
@@ -140,9 +151,9 @@ struct BackupSettingsFlags {
       ["Volumes:", onOffText(settings.includesVolumes)],
       [
         "Encryption:",
-        usesStoreKey
-          ? "on, with this host's store encryption key" : onOffText(settings.passphrase != nil),
-      ], ["S3:", s3 ?? "off"],
+        settings.usesBackupKey ? "on, with \(key)" : onOffText(!settings.isPlaintext),
+      ],
+      ["S3:", s3 ?? "off"],
       ["S3 pruning:", onOffText(settings.prunesS3)], ["Time of day:", time ?? "any"],
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
       [

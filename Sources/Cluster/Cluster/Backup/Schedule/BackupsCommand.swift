@@ -8,7 +8,10 @@ extension Command {
   public static let backups = Command(
     CommandTable(
       program: "keelson backups", summary: "List and configure scheduled backups.",
-      rows: [backupsList, backupsConfig, backupsRun, backupsScheduled, TestRestoreProcess.command],
+      rows: [
+        backupsList, backupsConfig, backupsRun, backupsExportKey, backupsScheduled,
+        TestRestoreProcess.command,
+      ],
       defaultVerb: "list"),
     name: "backups")
 
@@ -43,7 +46,11 @@ extension Command {
     let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     var stored = try await StoredBackupSettings(from: access)
     let old = stored.settings
-    try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
+    let flags = BackupSettingsFlags(values: values, directory: directory)
+    try flags.apply(to: &stored.settings)
+    if flags.changesStorage, stored.settings.leavesCluster, stored.settings.usesBackupKey {
+      try await BackupKey(access).requireExported()
+    }
     if stored.settings != old {
       try await stored.save(to: access)
       try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
@@ -51,13 +58,6 @@ extension Command {
     printOutput(
       try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
     if stored.settings.isPaused { BackupSettings.warnBackupsArePaused() }
-    if stored.settings.s3 != nil, stored.settings.passphrase == nil {
-      let risk =
-        try directory.storeKey() == nil
-        ? "are not encrypted, and contain the cluster's keys and Secrets;"
-        : "cannot be restored without the store encryption key; keep a copy elsewhere, or"
-      printError("Warning: the backups in S3 \(risk) use --passphrase-file")
-    }
     return 0
   }
 
@@ -78,8 +78,47 @@ extension Command {
       for reason in success.omittedData {
         printError("Warning: the backup does not contain \(reason)")
       }
+      if record.awaitsKeyExport {
+        throw CommandError(
+          "the backup stays in the cluster directory, because its key has not been exported",
+          advice: BackupKey.exportAdvice)
+      }
       if success.omittedVolumes != nil || !success.omittedData.isEmpty { return 1 }
     }
+    return 0
+  }
+
+  private static let backupsExportKey = Command(
+    "export-key", summary: "Save the key that decrypts backups, to keep it outside the cluster.",
+    operands: .files
+  ) {
+    .forClusterCommand("keelson backups export-key", operands: "FILE | -")
+  } runAsync: { values, loop in
+    guard values.operands.count == 1, let path = values.operands.first else {
+      throw InvalidFlagError("expected one file, or - for standard output")
+    }
+    let directory = try ClusterDirectory(clusterPath(values))
+    let plan = try ClusterPlan.readExisting(in: directory)
+    if !plan.hasCAKeys { try plan.requireControlPlane() }
+    guard try path == "-" || !resolvedDirectory(path).hasPrefix(bytes: directory.path + "/") else {
+      throw InvalidFlagError(
+        "\(path): must be outside \(directory.path), which already has the key")
+    }
+    let key = try await BackupKey(StoreClientFactory(plan: plan, directory: directory, loop: loop))
+    try await key.export { keys in
+      guard path != "-" else { return try StandardStream.output.write(keys) }
+      guard try !Files.exists(path) || Files.status(path).kind == .file && Files.read(path) == keys
+      else {
+        throw CommandError(
+          "cannot save the key: \(path) exists, and may be another key", advice: "choose a new file"
+        )
+      }
+      try Files.update(try absolutePath(path), to: keys)
+    }
+    try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
+    printError(
+      "Keep \(path == "-" ? "this key" : path) outside the cluster. To restore a backup on another "
+        + "host, pass it to --passphrase-file.")
     return 0
   }
 

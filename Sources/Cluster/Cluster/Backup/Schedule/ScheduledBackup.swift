@@ -58,7 +58,7 @@ struct ScheduledBackup {
   /// the configured destinations, because the original cluster may still be using them.
   func continueAfterRestore(isNewHost: Bool) async throws {
     var stored = try await StoredBackupSettings(from: access)
-    if isNewHost, stored.settings.s3 != nil || stored.settings.directory != nil {
+    if isNewHost, stored.settings.leavesCluster {
       stored.settings.isPaused = true
       try await stored.save(to: access)
     }
@@ -85,7 +85,9 @@ struct ScheduledBackup {
     _ schedule: inout BackupSchedule, _ lastRun: inout VolumeBackupRunStore, isForced: Bool
   ) async throws -> HostBackupStatus.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
-    let (settings, now) = (try stored.settings.effectiveSettings(in: directory), Machine.wallTime())
+    let host = try await HostBackupSettings(stored.settings, access: access)
+    let (settings, now) = (host.settings, Machine.wallTime())
+    schedule.recordKeyExport(isNeeded: host.needsKeyExport, isAwaited: host.awaitsKeyExport)
     schedule.recordKeysDigest(try keysDigest())
     let coordinatesWithOtherHosts =
       settings.includesVolumes && !plan.otherServers(with: .controlPlane).isEmpty
@@ -100,14 +102,14 @@ struct ScheduledBackup {
     }
     schedule.beginAttempt(settingsRevision: stored.revision, now: now)
     try save(schedule)
-    try await settings.requireEncryptionIfStoreEncrypted(access)
+    try await host.requireEncryptionIfStoreEncrypted(access)
     if let path = settings.directory { try requireSameMount(of: path, &schedule) }
     let archive: BackupArchive
     if case .upload(let pending) = action, Files.exists(pending) {
       archive = try BackupArchive(
-        path: pending, passphrase: settings.backupPassphrase, steps: steps)
+        path: pending, passphrase: host.passphrase, steps: steps)
     } else {
-      archive = try await writeBackup(settings, &schedule.localRetention)
+      archive = try await writeBackup(host, &schedule.localRetention)
       schedule.recordPendingUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
       try save(schedule)
     }
@@ -122,7 +124,7 @@ struct ScheduledBackup {
     if schedule.needsTestRestore(settings, now: now) {
       try save(schedule)
       let source = try UnverifiedBackupFile(
-        path: path, name: path, passphrase: settings.backupPassphrase)
+        path: path, name: path, passphrase: host.passphrase)
       let result = try TestRestoreProcess.run(source, printsSteps: false)
       steps?.printStep("rehearsal", "\(result.outcome.rawValue): \(result.message)")
       schedule.recordTestRestore(result)
@@ -152,14 +154,14 @@ struct ScheduledBackup {
       advice: "mount it, or choose another directory with 'keelson backups config --directory'")
   }
 
-  private func writeBackup(_ settings: BackupSettings, _ retention: inout BackupRetention)
-    async throws
-    -> BackupArchive
+  private func writeBackup(_ host: HostBackupSettings, _ retention: inout BackupRetention)
+    async throws -> BackupArchive
   {
+    let settings = host.settings
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
-    let path = try await target.unusedPath(settings.format, loop: loop)
+    let path = try await target.unusedPath(host.format, loop: loop)
     let backup = ClusterBackup(
-      plan: plan, directory: directory, loop: loop, passphrase: settings.backupPassphrase,
+      plan: plan, directory: directory, loop: loop, passphrase: host.passphrase,
       steps: steps, keepsReserve: true)
     let archive = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
     let hosts = try hostNames()

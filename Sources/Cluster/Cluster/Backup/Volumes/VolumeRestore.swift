@@ -61,14 +61,20 @@ struct VolumeRestore {
     return index
   }
 
-  func run(_ index: VolumeIndex, from archive: BackupArchive) async throws {
+  func run(_ index: VolumeIndex, from archive: BackupArchive, isConfirmed: Bool) async throws {
     try plan.requireControlPlane()
     guard archive.manifest.cluster == plan.token else {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
     }
     let lock = try Files.acquireLock(staging + ".lock")
     defer { extendLifetime(lock) }
-    let placements = try await planPlacements(index)
+    let (placements, unreachable) = try await planPlacements(index)
+    if !unreachable.isEmpty, !isConfirmed {
+      try requireConfirmation(
+        "restoring the volumes",
+        which: "replaces \(unreachable.joined(separator: ", ")), which may have newer data on a "
+          + "node that only does not respond now", flag: "--volumes-only --yes")
+    }
     let missing = try placements.filter {
       try nodeDirectory($0.node).existingVolume($0.volume.name) == nil
     }
@@ -88,8 +94,10 @@ struct VolumeRestore {
   }
 
   /// Chooses a node for each volume. Volumes whose node is running on another host are omitted,
-  /// because that node has newer data.
-  private func planPlacements(_ index: VolumeIndex) async throws -> [Placement] {
+  /// because that node has newer data. `unreachable` names those whose node may return.
+  private func planPlacements(_ index: VolumeIndex) async throws
+    -> (placements: [Placement], unreachable: [String])
+  {
     let (volumes, nodes) = try await access.withStore {
       try await ($0.objects.list(.persistentVolume, in: nil), $0.objects.list(.node, in: nil))
     }
@@ -97,7 +105,8 @@ struct VolumeRestore {
       volumes.objects.map { ($0.meta.name, $0.meta.annotations[VolumeBackup.nodeAnnotation]) }
     ) { first, _ in first }
     var isRunning: [String: Bool] = [:]
-    return try index.volumes.compactMap { volume -> Placement? in
+    var unreachable: [String] = []
+    let placements = try index.volumes.compactMap { volume -> Placement? in
       let owner = owners[volume.name].flatMap(\.self) ?? volume.node
       if plan.nodes.contains(owner) { return (volume, owner) }
       if isRunning[owner] == nil {
@@ -110,8 +119,12 @@ struct VolumeRestore {
         return nil
       }
       guard let localNode = plan.nodes.first else { throw Self.noNode }
+      if nodes.objects.contains(where: { $0.meta.name == owner }) {
+        unreachable.append("\(volume.claim) on \(owner)")
+      }
       return (volume, localNode)
     }
+    return (placements, unreachable)
   }
 
   private func extractParts(_ parts: Set<Int>, from archive: BackupArchive) throws {

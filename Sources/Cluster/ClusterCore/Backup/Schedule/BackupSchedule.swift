@@ -75,6 +75,13 @@ public struct BackupSchedule: Hashable, JSONRecord {
     keysDigest = digest
   }
 
+  /// Records whether the backup key has yet to be exported. A backup is due when the export makes
+  /// the other destinations usable.
+  public mutating func recordKeyExport(isNeeded: Bool, isAwaited: Bool) {
+    if backupStatus.awaitsKeyExport, !isAwaited { isOutdated = true }
+    (backupStatus.needsKeyExport, backupStatus.awaitsKeyExport) = (isNeeded, isAwaited)
+  }
+
   /// Records the mount point that contains the backup directory, and returns nil. If the previously
   /// recorded one is no longer mounted, keeps and returns that one instead.
   public mutating func observeMountPoint(_ current: String, of path: String) -> String? {

@@ -20,10 +20,15 @@ public struct BackupSettings: Hashable, Sendable {
   public var directory: String?
   public var includesVolumes = false
   public var passphrase: Bytes?
+  /// Whether backups without a passphrase are not encrypted with the backup key.
+  public var isPlaintext = false
   public var s3: S3Destination?
   /// Whether `directory` and `s3` are ignored. This is set after a restore, because the original
   /// cluster may still be using them.
   public var isPaused = false
+
+  public var usesBackupKey: Bool { passphrase == nil && !isPlaintext }
+  public var leavesCluster: Bool { directory != nil || s3 != nil }
 
   public static let pauseMessage =
     "since the restore, scheduled backups stay in the cluster directory"
@@ -46,7 +51,7 @@ public struct BackupSettings: Hashable, Sendable {
   public init() {}
 
   /// Decodes the format of `json`. Fails if the value is malformed, because falling back to
-  /// defaults would turn encryption off.
+  /// defaults would change the encryption.
   public init?(_ json: JSONValue?) {
     guard let isEnabled = json?["enabled"]?.bool, let volumes = json?["volumes"]?.bool,
       let seconds = json?["intervalSeconds"]?.int64, Self.intervals.contains(.seconds(seconds)),
@@ -64,6 +69,7 @@ public struct BackupSettings: Hashable, Sendable {
     weeklyRetention = clampedInteger("weeklyRetention", max: Self.retentions.upperBound) ?? 0
     minuteOfDay = clampedInteger("minuteOfDay", max: 1439)
     isPaused = json?["paused"]?.bool == true
+    isPlaintext = json?["plaintext"]?.bool == true
     if let seconds = clampedInteger("rehearsalSeconds", max: .max) {
       testRestoreInterval = .seconds(seconds)
     }
@@ -87,6 +93,7 @@ public struct BackupSettings: Hashable, Sendable {
     object["minuteOfDay"] = minuteOfDay?.json
     object["prunesS3"] = .bool(prunesS3)
     object["paused"] = .bool(isPaused)
+    object["plaintext"] = .bool(isPlaintext)
     object["rehearsalSeconds"] = testRestoreInterval.components.seconds.json
     object["directory"] = directory.map(JSONValue.string)
     object["volumes"] = .bool(includesVolumes)

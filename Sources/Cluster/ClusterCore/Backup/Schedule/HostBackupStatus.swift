@@ -15,6 +15,10 @@ public struct HostBackupStatus: Hashable, JSONRecord {
   public var lastTestRestore: TestRestoreResult?
   /// Whether the backup directory and S3 are unused after a restore; see `BackupSettings.isPaused`.
   public var isPaused = false
+  /// Whether the backups are encrypted with a key that exists only in the cluster.
+  public var needsKeyExport = false
+  /// Whether the backup directory and S3 are unused until that key is exported.
+  public var awaitsKeyExport = false
 
   public struct Success: Hashable, JSONRecord {
     public private(set) var time: WallTime
@@ -86,6 +90,8 @@ public struct HostBackupStatus: Hashable, JSONRecord {
     .required("since", \.since), .omittedIfNullOrFalse("lastSuccess", \.lastSuccess),
     .omittedIfNullOrFalse("lastFailure", \.lastFailure),
     .omittedIfNullOrFalse("paused", \.isPaused),
+    .omittedIfNullOrFalse("needsKeyExport", \.needsKeyExport),
+    .omittedIfNullOrFalse("awaitsKeyExport", \.awaitsKeyExport),
     .omittedIfNullOrFalse("lastRehearsal", \.lastTestRestore),
   ]
 
