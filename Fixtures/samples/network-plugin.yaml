@@ -4,7 +4,7 @@
 #
 #   apt-get install containernetworking-plugins
 #   keelson up --agent-flag=cni-conf-dir=/etc/keelson/cni --agent-flag=cni-bin-dir=/usr/lib/cni
-#   kubectl apply -f network-plugin.yaml
+#   kubectl apply -n kube-system -f network-plugin.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: network-plugin}

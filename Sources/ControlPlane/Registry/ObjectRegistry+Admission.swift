@@ -47,6 +47,7 @@ extension ObjectRegistry {
   ) throws(WriteRejection) {
     try PodSecurity.validate(object, attempt, in: view, notes: &notes)
     try NamespaceOptInAdmission.checkAnnotationsAllowed(object, attempt, in: view)
+    try NamespaceOptInAdmission.checkRoleBindingAllowed(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
       notes.warnings.append(warning)
     }

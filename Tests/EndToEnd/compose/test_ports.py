@@ -94,6 +94,27 @@ class Ports(ProjectCase):
         finally:
             self.kubectl("delete", "pod", "direct")
 
+    def test_host_access_is_allowed_only_while_nobody_else_can_edit_the_namespace(self):
+        def labels():
+            return self.kubectl("get", "namespace", "shop", "--show-labels").stdout
+        grant = "create", "rolebinding", "team", "--clusterrole=edit", "--user=ada"
+        self.write("compose.yaml", "services: {web: {image: nginx}}")
+        self.compose("up", "-d")
+        self.assertNotIn("privileged", labels())
+        self.kubectl(*grant)
+        self.write("compose.yaml", 'services: {web: {image: nginx, volumes: [".:/project"]}}')
+        self.assertIn("kubectl label namespace shop pod-security.kubernetes.io/enforce=privileged", self.refusal("up", "-d"))
+        self.assertNotIn("privileged", labels())
+        self.kubectl("delete", "rolebinding", "team")
+        self.compose("up", "-d")
+        self.assertIn("compose.yaml", self.compose("exec", "-T", "web", "ls", "/project", input="").stdout)
+        self.kubectl("create", "rolebinding", "viewers", "--clusterrole=view", "--user=ada")
+        refusal = self.kubectl(*grant, check=False).stderr
+        self.assertIn("can become root", refusal)
+        self.kubectl(*refusal.split("`")[1].split()[1:])
+        self.kubectl(*grant)
+        self.kubectl("delete", "rolebindings", "--all")
+
     def test_pod_security_forbids_allocated_host_ports(self):
         self.write("compose.yaml", "services: {web: {image: nginx}}")
         self.compose("up", "-d")

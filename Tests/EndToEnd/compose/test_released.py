@@ -1,5 +1,6 @@
 """Projects that earlier releases created. `.ci/whole prepare` builds those releases."""
 
+import json
 import shutil
 import tempfile
 import unittest
@@ -26,6 +27,11 @@ services:
 volumes: {sockets: {driver_opts: {type: tmpfs, device: tmpfs}}}
 secrets: {key: {environment: HOME}}
 """
+PUBLISHED = 'services: {web: {image: nginx, restart: always, ports: ["8080:80"], volumes: ["/etc/hostname:/name:ro"]}}'
+SHIPPER = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "shipper"}, "spec": {
+    "selector": {"matchLabels": {"app": "shipper"}}, "template": {
+        "metadata": {"labels": {"app": "shipper"}},
+        "spec": lab.pod("", main={"securityContext": {"privileged": True}}, hostPID=True)["spec"]}}}
 
 
 @lab.slow(200)
@@ -63,16 +69,35 @@ class Released(unittest.TestCase):
         def containers():
             return self.kubectl("get", "pods", "-A", "-o=jsonpath={..containerStatuses[*].containerID}").stdout.split()
 
+        def level(namespace):
+            return self.kubectl("get", "namespace", namespace, r"-o=jsonpath={.metadata.labels.pod-security\.kubernetes\.io/enforce}").stdout
+
         self.start("3922476e")
         self.compose("shop", MOUNTS, "up", "-d")
+        self.compose("site", PUBLISHED, "up", "-d")
+        self.kubectl("create", "-f-", input=json.dumps(SHIPPER))
+        self.kubectl("create", "namespace", "scripts")
+        self.kubectl("create", "deployment", "script", "-n", "scripts", "--image=none", "--", "sleep", "3600")
+        workloads = [("default", "daemonset/shipper"), ("scripts", "deployment/script"), ("site", "deployment/web")]
+        for namespace, name in workloads:
+            self.kubectl("rollout", "status", "-n", namespace, name)
         self.shell("shop", "deploy/one", "echo rows | tee /sockets/file /file")
         before = containers()
-        self.assertEqual(len(before), 2)
+        self.assertEqual(len(before), 5)
         self.install()
+        plan = self.keelson("upgrade", "plan").stdout
+        for namespace, name in workloads:
+            self.assertRegex(plan, f"{namespace} +{name}: host")
         self.keelson("upgrade", "apply")
+        lab.until(lambda: "baseline" in self.kubectl("get", "namespace", "kube-system", "--show-labels").stdout, "the default level")
+        self.assertEqual([level(name) for name in ("default", "scripts", "site", "shop")], ["privileged"] * 3 + [""])
         self.compose("shop", MOUNTS, "up", "-d")
+        self.compose("site", PUBLISHED, "up", "-d")
         self.assertEqual(containers(), before)
         self.assertEqual(self.shell("shop", "deploy/one", "cat /sockets/file /file"), "rows\nrows\n")
+        for namespace, name in workloads:
+            self.kubectl("delete", "pods", "-n", namespace, "--all")
+            self.kubectl("rollout", "status", "-n", namespace, name)
 
     def test_a_project_of_0_1_0_keeps_its_volumes(self):
         self.start("6325264e")

@@ -39,6 +39,7 @@ from supplies import need
 KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/release/keelson"))
 WHOLE = bool(os.environ.get("KEELSON_WHOLE"))
 REGISTRY = "127.0.0.1:5000"
+PRIVILEGED = "pod-security.kubernetes.io/enforce=privileged"
 PURGE = ("--purge", "--delete-backups", "--yes")
 DEADLINE_SECONDS = int(os.environ.get("LAB_DEADLINE_SECONDS", 60))
 
@@ -232,7 +233,7 @@ class Cluster:
 
 
 class Case(unittest.TestCase):
-    """Tests that share a namespace, whose pods are deleted afterwards. With `flags` they get a
+    """Tests that share a privileged namespace, whose pods are deleted afterwards. With `flags` they get a
     cluster of their own. That is the second of its host, and so has no network between its nodes,
     unless `own_host` is set. Every method also serves in `setUpClass`, after that of this class."""
 
@@ -250,7 +251,8 @@ class Case(unittest.TestCase):
             cls.enterClassContext(another_host())
         cls.cluster = cluster if cls.flags is None else cls.enterClassContext(Cluster(*cls.flags))
         cls.namespace = f"{cls.__module__}-{cls.__name__}".lower().replace("_", "-")
-        cls.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": cls.namespace}})
+        labels = dict([PRIVILEGED.split("=")])
+        cls.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": cls.namespace, "labels": labels}})
         if cls.flags is None:
             cls.addClassCleanup(cls.delete, cls.namespace, "namespaces")
         until(lambda: cls.get("default", "serviceaccounts"), "the namespace's service account")

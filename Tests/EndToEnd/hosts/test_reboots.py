@@ -37,6 +37,7 @@ class OneHost(StatusCase):
         self.host.run("keelson up --members 1")
 
     def start(self, *pods):
+        self.host.kubectl("label", "--overwrite", "namespace", "default", lab.PRIVILEGED)
         shop.apply(self.host, *pods)
         self.host.kubectl("wait", "--for=condition=Ready", "pods", "--all")
 

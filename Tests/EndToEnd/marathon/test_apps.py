@@ -59,6 +59,8 @@ class Apps(marathon_rig.Case):
 class AtLength(marathon_rig.Case):
     def test_constraints_choose_nodes_and_a_host_port_opens_one(self):
         mapping = {"containerPort": 80, "hostPort": 8088}
+        self.kubectl("label", "namespace", "marathon", lab.PRIVILEGED)
+        self.addCleanup(self.kubectl, "label", "namespace", "marathon", "pod-security.kubernetes.io/enforce-")
         self.deploy(web("even", instances=4, constraints=[["hostname", "GROUP_BY"]]),
                     web("together", instances=2, constraints=[["hostname", "CLUSTER"]]),
                     web("edge", constraints=[["hostname", "UNLIKE", "(n1|n9)"]],

@@ -10,11 +10,16 @@ import web
 from team import EDGE, SHARED_NODE, Team, exporter, ingress, manifest, query
 
 A, B = Team("a"), Team("b")
+DEFAULT_LEVEL = "keelson.dev/default-pod-security"
 RESTRICTED = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}
 
 
 def administrator(*arguments, **options):
     return lab.run("kubectl", *arguments, **options)
+
+
+def set_default_level(level):
+    administrator("label", "--overwrite", "namespace", "kube-system", f"{DEFAULT_LEVEL}={level}")
 
 
 class Boundaries(unittest.TestCase):
@@ -156,12 +161,14 @@ class Boundaries(unittest.TestCase):
 
         def refusal(namespace):
             return administrator("create", "-n", namespace, "--dry-run=server", "-f-", input=privileged, check=False).stderr
+        self.addCleanup(set_default_level, "baseline")
+        set_default_level("privileged")
         self.assertEqual(refusal("default"), "")
         self.addCleanup(administrator, "delete", "pod/older")
         administrator("create", "-f-", input=json.dumps(lab.pod("older", hostPID=True, nodeSelector={"no": "node"})))
         trial = "label", "--dry-run=server", "namespace"
-        self.assertIn("older: host namespaces", administrator(*trial, "kube-system", "keelson.dev/default-pod-security=baseline").stderr)
-        self.label("kube-system", "keelson.dev/default-pod-security", "baseline")
+        self.assertIn("older: host namespaces", administrator(*trial, "kube-system", "--overwrite", f"{DEFAULT_LEVEL}=baseline").stderr)
+        set_default_level("baseline")
         self.assertIn("older: host namespaces", administrator(*trial, "default", "pod-security.kubernetes.io/enforce=baseline").stderr)
         lab.cluster.keelson("addon", "enable", "marathon")
         self.addCleanup(lab.cluster.keelson, "addon", "disable", "marathon")
@@ -198,10 +205,12 @@ class Boundaries(unittest.TestCase):
         def failures():
             output = lab.cluster.keelson("doctor", "--production", check=False).stdout
             return output, {line[6:20].strip() for line in output.splitlines() if line.startswith("FAIL")}
+        self.assertNotIn("pod security", failures()[1])
+        self.addCleanup(set_default_level, "baseline")
+        set_default_level("privileged")
         output, failed = failures()
         self.assertLessEqual({"availability", "backups", "encryption", "pod security", "monitoring"}, failed, output)
         self.assertEqual(failed & {"privileges", "namespaces"}, set(), output)
-        self.addCleanup(administrator, "label", "namespace", "kube-system", "keelson.dev/default-pod-security-")
         (fix,) = [line.split("'")[1] for line in output.splitlines() if "default-pod-security" in line]
         lab.run("sh", "-c", fix)
         self.assertNotIn("pod security", failures()[1])

@@ -21,8 +21,36 @@ extension ProjectClient {
       return nil
     } catch {
       if isReplacement, error.isQuotaFull { return nil }
+      if await allowHostAccess(after: error) {
+        return await rejectionReason(of: object, isReplacement: isReplacement)
+      }
       return "\(error)".replacing(bytes: "compose-trial", with: object.name)
     }
+  }
+
+  /// Exempts the namespace from the default Pod Security level, if that level has caused the
+  /// failure. Returns whether it did.
+  ///
+  /// The exemption would let everyone who can edit the namespace become root. It is therefore only
+  /// for a namespace that Keelson created for these services, and that has no RoleBinding.
+  func allowHostAccess(after failure: APIFailure) async -> Bool {
+    let enforce = "pod-security.kubernetes.io/enforce"
+    let bindings = APIObjectReference(
+      "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: name, name: "")
+    // After any other error, the caller reports the failure, which names the command to run.
+    guard failure.description.contains(bytes: "violates PodSecurity \"baseline"),
+      let found = try? await client.get(namespace.path), found.label(enforce) == nil,
+      found.label(ComposeMetadata.project) == name || found.label(SwarmMetadata.managed) != nil,
+      let granted = try? await client.list(bindings.collectionPath),
+      granted.allSatisfy({
+        $0.at("roleRef", "kind") == "ClusterRole" && $0.at("roleRef", "name") == "view"
+      })
+    else { return false }
+    let labels = [enforce: "privileged", "keelson.dev/deny-role-bindings": "true"]
+    let patch: JSONValue = ["metadata": ["labels": .dictionary(labels)]]
+    guard (try? await client.patch(namespace.path, merging: patch)) != nil else { return false }
+    report("namespace \(name) now allows host ports, bind mounts and privileged containers")
+    return true
   }
 
   /// Creates an object, and retries while a quota may still count the object that it replaces.

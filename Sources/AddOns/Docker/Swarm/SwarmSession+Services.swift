@@ -48,7 +48,10 @@ extension SwarmSession {
     }
     projectClient.reportVolumeOptionWarnings(of: plan.translation)
     if plan.translation.sharesMemory { try await projectClient.allowPodSharing() }
-    try await projectClient.apply(plan.workload, dryRun: true)
+    do throws(APIFailure) { try await projectClient.apply(plan.workload, dryRun: true) } catch {
+      guard await projectClient.allowHostAccess(after: error) else { throw error }
+      try await projectClient.apply(plan.workload, dryRun: true)
+    }
   }
 
   func execute(_ plan: ServicePlan) async throws {

@@ -34,7 +34,7 @@ struct WorkloadChecks {
       return []
     }
     guard isRead else { return }
-    let namespaces = view.objects(.namespace).filter { !$0.isSystemNamespace }
+    let namespaces = view.objects(.namespace).filter { !Self.isSystemNamespace($0.meta) }
     let inUse = namespaces.filter { view.count(of: .pod, in: $0.meta.name) > 0 }
     func namespacesLacking(_ kind: Kind) -> [String] {
       inUse.map(\.meta.name).filter { view.count(of: kind, in: $0) == 0 }
@@ -58,13 +58,19 @@ struct WorkloadChecks {
     report.addResults("monitoring", [checkMonitoring(view, receivers: receivers)])
   }
 
+  /// The namespaces `marathon` and `mesos` belong to add-ons, but run their users' tasks.
+  private static func isSystemNamespace(_ meta: ObjectMeta) -> Bool {
+    meta.name == DefaultPodSecurity.key.name
+      || meta.labels[AddOn.label] != nil && !["marathon", "mesos"].contains(meta.name)
+  }
+
   private func checkPodSecurity(_ namespaces: [StoredObject], _ view: ClusterView) -> [CheckResult]
   {
     let unrestricted = namespaces.filter { $0.enforcedPodSecurityLevel(in: view) == nil }
-    let label = "pod-security.kubernetes.io/enforce"
+    let label = DefaultPodSecurity.enforceLabel
     return [
       .expect(
-        DefaultPodSecurity.isSet(in: view), "new namespaces enforce a Pod Security level",
+        DefaultPodSecurity.restrictsPods(in: view), "new namespaces enforce a Pod Security level",
         else: "a new namespace allows privileged pods",
         fix:
           "run 'kubectl label --overwrite namespace kube-system \(DefaultPodSecurity.label)=baseline'"

@@ -70,6 +70,20 @@ struct ClusterReadiness {
     await objects.client.close()
   }
 
+  /// Waits until the cluster has a default Pod Security level, so that it applies to the first pod.
+  func awaitDefaultPodSecurity() async throws {
+    let objects = DirectObjectClient(client: try access.client())
+    try await loop.pollUntil(within: Self.timeout) {
+      CommandError(
+        "timed out waiting for the default Pod Security level",
+        advice: "see the controller manager logs in \(directory.logs)")
+    } _: {
+      let view = try await objects.readView(of: [DefaultPodSecurity.key])
+      return DefaultPodSecurity.isChosen(in: view) ? true : nil
+    }
+    await objects.client.close()
+  }
+
   /// Waits until the member knows a leader and is a voting member.
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
     let client = try access.client([member.clientURL], timeout: .seconds(1))

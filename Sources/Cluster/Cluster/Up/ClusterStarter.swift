@@ -53,12 +53,10 @@ struct ClusterStarter {
     }
     try checkSchedulerFile()
     try checkAPIServerFiles()
+    try checkRegistriesFile()
     try await checkExternalAddress()
     let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
     try await HostChangeRunner(starter: self).run()
-    if let problem = directory.registriesProblem {
-      printError("Warning: every image pull will fail: \(problem)")
-    }
     let earlier = try ClusterPlan.read(directory)
     if let earlier { try checkSupervisorCapabilities(earlier) }
     let plan = try ClusterPlanner(directory: directory, options: options, steps: steps).preparePlan(
@@ -79,6 +77,12 @@ struct ClusterStarter {
       }
     }
     try await performAll(steps.filter { $0 != .checkPodNetwork })
+    if waits, !observed.hasMemberData, !isJoining, plan.runsContainersAsRoot,
+      plan.roles.contains(.controlPlane)
+    {
+      try await ClusterReadiness(plan: plan, directory: directory, loop: loop)
+        .awaitDefaultPodSecurity()
+    }
     try markStoreCreated(plan)
     if discardedLogPosition != nil, waits {
       try DerivedClusterFiles(directory: directory).writeAll()
@@ -188,6 +192,16 @@ struct ClusterStarter {
     do { _ = try SchedulerConfiguration(file: directory.schedulerFile) } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
+  }
+
+  private func checkRegistriesFile() throws {
+    guard let problem = directory.registriesProblem else { return }
+    // At boot and after a restore, the pods whose images are on the node must start.
+    guard isServiceStart || isRestoring else {
+      throw CommandError(
+        "every image pull would fail: \(problem)", advice: "fix the file, or delete it")
+    }
+    printError("Warning: every image pull will fail: \(problem)")
   }
 
   /// Checks the files that the saved API server flags name. An invalid one is an error if `up`
@@ -548,6 +562,10 @@ struct ClusterStarter {
 }
 
 extension ClusterPlan {
+  var runsContainersAsRoot: Bool {
+    !nodes.isEmpty && nodeSettings.runtime == .containers && Machine.userID == 0
+  }
+
   /// Whether the API servers may connect to an OIDC issuer, and so use the HTTP proxy variables.
   fileprivate var usesOIDC: Bool {
     apiServerFlags.contains {

@@ -89,9 +89,10 @@ extension Command {
     let failure = usesContainers ? NodeDirectory(directory.path).containerSupportError() : nil
     // Without root, the cluster is complete although it runs only host processes.
     let isRoot = Machine.userID == 0
+    let lacksNetwork = plan.runsContainersAsRoot && plan.membership == nil && !plan.network.isOn
     steps.printHeading(
-      "Cluster \(failure == nil || !isRoot ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s:"
-    )
+      "Cluster \(failure == nil || !isRoot ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s"
+        + (lacksNetwork ? ", without Services and DNS:" : ":"))
     printOutput(
       try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
     if plan.roles.contains(.controlPlane) { printOutput(try commandExamples(plan, directory)) }

@@ -1,4 +1,5 @@
 import AddOnBundles
+import Base
 import ClusterCore
 import CommandKit
 import ObjectRules
@@ -6,7 +7,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// The effects of an upgrade on who can reach workloads and metrics.
+/// The effects of an upgrade on who can reach workloads, hosts, metrics and backups.
 extension HostUpgrade {
   private var store: StoreClientFactory { .init(plan: plan, directory: directory, loop: loop) }
 
@@ -33,6 +34,47 @@ extension HostUpgrade {
       "these Ingresses would return status 503 after the upgrade:\n  "
         + errors.joined(separator: "\n  "),
       advice: "change their annotations, or run 'keelson upgrade apply --force'")
+  }
+
+  /// Throws if the backups would stop leaving the cluster, because their key has not been exported.
+  func requireRestorableBackups() async throws {
+    guard plan.roles.contains(.controlPlane), !isForced,
+      try outdatedProcesses().contains(where: \.runsOtherProgram),
+      let settings = try? await StoredBackupSettings(from: store).settings, settings.isEnabled,
+      settings.usesBackupKey, try await !BackupKey.isExported(store)
+    else { return }
+    guard !settings.leavesCluster else {
+      throw CommandError(
+        "the backups in S3 or the backup directory would be encrypted with a key that exists only "
+          + "in the cluster",
+        advice: BackupKey.exportAdvice + "; or run 'keelson backups config --passphrase-file FILE'")
+    }
+    printOutput("New backups are encrypted. To restore a copy of one, \(BackupKey.exportAdvice).")
+  }
+
+  /// Prints the labels with which the upgrade keeps the existing workloads running.
+  func printPodSecurityExemptions() async {
+    guard plan.roles.contains(.controlPlane), plan.membership != nil || plan.runsContainersAsRoot
+    else { return }
+    let rows = try? await store.withStore { store -> [[String]]? in
+      var view = try await store.objects.readView(of: [DefaultPodSecurity.key])
+      guard !DefaultPodSecurity.isChosen(in: view) else { return nil }
+      for kind in PodSecurityExemption.kinds {
+        for object in try await store.objects.list(kind, in: nil, skipsUnreadable: true).objects {
+          _ = view.put(object)
+        }
+      }
+      return PodSecurityExemption.all(in: view).map { [$0.namespace.meta.name, $0.reason] }
+    }
+    guard let rows else { return }
+    printOutput(
+      "The default Pod Security level becomes baseline, and new containers get the default seccomp "
+        + "profile.")
+    guard !rows.isEmpty else { return }
+    printOutput(
+      "These namespaces get the label \(DefaultPodSecurity.enforceLabel)=privileged, so whoever "
+        + "can edit them can still become root:\n"
+        + TextTable.kubectl.text([["NAMESPACE", "REASON"]] + rows))
   }
 
   /// Prints the setting that keeps the monitor open to its existing clients.

@@ -27,9 +27,13 @@ extension Command {
     if !rows.isEmpty {
       printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
     }
-    if !rows.isEmpty { await upgrade.printOpenMonitor() }
+    if !rows.isEmpty {
+      await upgrade.printPodSecurityExemptions()
+      await upgrade.printOpenMonitor()
+    }
     try await upgrade.requireUpgradable(changes)
     try await upgrade.requireEffectiveIngressRestrictions()
+    try await upgrade.requireRestorableBackups()
     printOutput(
       rows.isEmpty
         ? upToDate
@@ -53,6 +57,8 @@ extension Command {
       plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
       skipsBackup: values.boolean("skip-backup"))
     try await upgrade.requireEffectiveIngressRestrictions()
+    try await upgrade.requireRestorableBackups()
+    if try !upgrade.outdatedProcesses().isEmpty { await upgrade.printPodSecurityExemptions() }
     let count = try await upgrade.apply()
     printOutput(
       count == 0

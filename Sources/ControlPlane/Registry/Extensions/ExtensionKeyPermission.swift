@@ -47,7 +47,7 @@ public enum ExtensionKeyPermission: Hashable, Sendable {
       access-log allow-exec-as-any-user allow-pod-sharing cordoned-for-reboot default-pod-security
       demo external-backup honor-metric-labels hosts ingress-ports node node-selector pod-cidr
       proxy-protocol reservable-storage size-not-enforced tests-of wireguard-public-key
-      link-to linked-by defaults trusted-proxies skip-recovery
+      link-to linked-by defaults trusted-proxies skip-recovery deny-role-bindings
       """
     ),
     (.clusterObject, "allow-unsafe-sysctls"),

@@ -32,6 +32,24 @@ public enum NamespaceOptInAdmission {
     }
   }
 
+  /// Rejects a new RoleBinding, except for the role `view`, in a namespace that `keelson compose`
+  /// has made privileged. Nobody has decided that its other users may become root.
+  static func checkRoleBindingAllowed(
+    _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
+  ) throws(WriteRejection) {
+    guard attempt.kind == .roleBinding, attempt.old == nil,
+      let namespace = view[ObjectKey(.namespace, name: object.metadata.namespace)],
+      namespace.meta.labels[denyBindingsLabel] == "true",
+      namespace.enforcedPodSecurityLevel(in: view) == nil,
+      object["roleRef"]?["kind"] != "ClusterRole" || object["roleRef"]?["name"] != "view"
+    else { return }
+    throw .forbidden(
+      .roleBinding, name: object.metadata.name,
+      reason: "the namespace allows privileged pods for its Docker services, so everyone who can "
+        + "edit it can become root on the nodes; an administrator can accept that with "
+        + "`kubectl label namespace \(namespace.meta.name) \(denyBindingsLabel)-`")
+  }
+
   /// Rejects an exec command that specifies its own user if the pod sets the container's user or
   /// group, unless the namespace allows it. An admission policy may rely on those fields.
   public static func checkUserOverride(
@@ -57,6 +75,7 @@ public enum NamespaceOptInAdmission {
         + labelAdviceMessage(label, pod.meta.namespace))
   }
 
+  private static let denyBindingsLabel = "keelson.dev/deny-role-bindings"
   private static let projectLabel = "compose.keelson.dev/project"
 
   private static func labelAdviceMessage(_ label: String, _ namespace: String) -> String {

@@ -9,9 +9,22 @@ public import ReconcilerKit
 /// controller managers and `keelson apply` all admit pods, and must agree.
 public enum DefaultPodSecurity {
   public static let label = "keelson.dev/default-pod-security"
-  static let key = ObjectKey(.namespace, name: "kube-system")
+  /// The label with which a namespace sets its own level.
+  public static let enforceLabel = PodSecurityLabels.prefix + "enforce"
+  public static let key = ObjectKey(.namespace, name: "kube-system")
+  /// The namespaces of the components and add-ons whose own pods need access to their host.
+  static let exemptNamespaces = [key.name, "keelson-offers", "keelson-registry"]
 
-  public static func isSet(in view: ClusterView) -> Bool { level(in: view) != .privileged }
+  /// Whether the cluster has a default level, which may be `privileged`.
+  public static func isChosen(in view: ClusterView) -> Bool { view[key]?.meta.labels[label] != nil }
+
+  public static func restrictsPods(in view: ClusterView) -> Bool { level(in: view) != .privileged }
+
+  /// Returns the end of a rejection message, with the command that exempts the namespace.
+  static func exemptionAdvice(for namespace: String) -> String {
+    "; an administrator can allow it, and thereby let everyone who can edit the namespace become "
+      + "root on the nodes, with `kubectl label namespace \(namespace) \(enforceLabel)=privileged`"
+  }
 
   /// An invalid value, which a stored object may have, counts as `restricted`.
   static func level(in view: ClusterView) -> SecurityStandard.Level {
@@ -35,12 +48,10 @@ public enum DefaultPodSecurity {
 }
 
 extension StoredObject {
-  /// Whether the default Pod Security level does not apply to this namespace. This is true for
-  /// `kube-system` and the namespaces of add-ons, except `marathon` and `mesos`, which run their
-  /// users' tasks.
-  public var isSystemNamespace: Bool {
-    meta.name == DefaultPodSecurity.key.name
-      || meta.labels["keelson.dev/addon"] != nil && !["marathon", "mesos"].contains(meta.name)
+  /// Whether the default Pod Security level applies to this namespace.
+  var usesDefaultPodSecurity: Bool {
+    meta.labels[DefaultPodSecurity.enforceLabel] == nil
+      && !DefaultPodSecurity.exemptNamespaces.contains(meta.name)
   }
 
   /// Returns the Pod Security level that this namespace enforces, or nil if it is `privileged`.

@@ -21,8 +21,16 @@ enum PodSecurity {
     kind.isCustom ? nil : kind == .pod ? [] : templatePaths[kind.plural]
   }
 
+  /// Returns a pod, or the pod template of a workload.
+  static func podTemplate(of object: JSONObject, _ kind: Kind) -> CoreV1.Pod? {
+    podTemplateFieldPath(in: kind)?.reduce(JSONValue.object(object)) { $0?[$1] }
+      .map { CoreV1.Pod(value: $0) }
+  }
+
   /// Rejects a pod that violates the enforced standard, and a namespace with invalid labels.
-  /// Workloads are never rejected, only their pods.
+  ///
+  /// As in Kubernetes, a namespace's own level rejects only the pods of a workload. The default
+  /// level `baseline` also rejects the workload, because its author does not expect any level.
   static func validate(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView,
     notes: inout AdmissionWarningsAndAnnotations
@@ -33,12 +41,10 @@ enum PodSecurity {
     if kind == .namespace {
       return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
-    guard let path = podTemplateFieldPath(in: kind) else { return }
+    guard let pod = podTemplate(of: object, kind) else { return }
     let namespace = object.metadata.namespace
     let labels = PodSecurityLabels(of: view[ObjectKey(.namespace, name: namespace)], in: view)
-    guard !labels.restrictsNothing, let json = path.reduce(JSONValue.object(object), { $0?[$1] })
-    else { return }
-    let pod = CoreV1.Pod(value: json)
+    guard !labels.restrictsNothing else { return }
     // An existing pod can still be updated, for example to remove finalizers, unless its images
     // change.
     if kind == .pod, let old = attempt.old, images(of: pod) == images(of: CoreV1.Pod(old)) {
@@ -53,10 +59,14 @@ enum PodSecurity {
       violationMessage(of: labels.audit).map { "would violate \($0)" }
     if kind == .pod {
       notes.auditAnnotations[PodSecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
-      if let violationMessage = violationMessage(of: labels.enforce) {
-        let name = object.metadata.name
-        throw .forbidden(kind, name: name, reason: "violates \(violationMessage)")
-      }
+    }
+    var isEnforcedOnWorkload: Bool {
+      labels.isDefault && labels.enforce.level == .baseline
+        && attempt.old.flatMap { podTemplate(of: $0.json, kind) }?.spec != pod.spec
+    }
+    if kind == .pod || isEnforcedOnWorkload, let message = violationMessage(of: labels.enforce) {
+      let advice = labels.isDefault ? DefaultPodSecurity.exemptionAdvice(for: namespace) : ""
+      throw .forbidden(kind, name: object.metadata.name, reason: "violates \(message)\(advice)")
     }
     if let violationMessage = violationMessage(of: labels.warn) {
       notes.warnings.append("would violate \(violationMessage)")
@@ -85,8 +95,8 @@ enum PodSecurity {
     notes.warnings += warnings(aboutDefaultOf: new, replacing: old, view)
     // Always check existing pods when a namespace first gets its own level, because they may have
     // been created before the default level was set.
-    let hadLevel = old.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
-    let hasLevel = new.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
+    let hadLevel = old.meta.labels[DefaultPodSecurity.enforceLabel] != nil
+    let hasLevel = new.meta.labels[DefaultPodSecurity.enforceLabel] != nil
     let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)
     let isRelaxed = was.level == .restricted && now.minorVersion == was.minorVersion
     guard now != was, now.level != .privileged, !isRelaxed else { return }
@@ -103,10 +113,7 @@ enum PodSecurity {
     else { return [] }
     let standard = SecurityStandard(level: level)
     var (checked, found) = (0, [String]())
-    for namespace in view.objects(.namespace)
-    where !namespace.isSystemNamespace
-      && namespace.meta.labels[PodSecurityLabels.prefix + "enforce"] == nil
-    {
+    for namespace in view.objects(.namespace) where namespace.usesDefaultPodSecurity {
       guard checked < checkedPodsMax else {
         return found + ["new PodSecurity default level only checked against \(checked) pods"]
       }

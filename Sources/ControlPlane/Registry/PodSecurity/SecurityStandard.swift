@@ -34,6 +34,8 @@ struct PodSecurityLabels {
   private(set) var audit = SecurityStandard()
   private(set) var warn = SecurityStandard()
   private(set) var errors: [FieldError] = []
+  /// Whether the enforced level is the cluster's default.
+  private(set) var isDefault = false
 
   static let prefix = "pod-security.kubernetes.io/"
 
@@ -41,9 +43,8 @@ struct PodSecurityLabels {
   /// `restricted` and has no effect in the other modes.
   init(of namespace: StoredObject?, in view: ClusterView) {
     var labels = namespace?.json.metadata.labels.json ?? JSONObject()
-    if labels[Self.prefix + "enforce"] == nil, namespace?.isSystemNamespace == false,
-      DefaultPodSecurity.isSet(in: view)
-    {
+    if namespace?.usesDefaultPodSecurity == true, DefaultPodSecurity.restrictsPods(in: view) {
+      isDefault = true
       labels[Self.prefix + "enforce"] = .string(DefaultPodSecurity.level(in: view).rawValue)
     }
     guard labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) }) else { return }

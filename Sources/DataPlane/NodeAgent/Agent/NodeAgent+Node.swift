@@ -80,6 +80,7 @@ extension NodeAgent {
       runtime: configuration.runtime.rawValue, cgroupMode: mode,
       enforcedLimits: limits.filter { $0.1 }.map(\.0))
     isolation.enforcementError = cgroups.enforcementError
+    isolation.isRoot = Machine.userID == 0
     return isolation
   }
 }

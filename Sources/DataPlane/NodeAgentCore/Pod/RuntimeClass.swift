@@ -48,7 +48,10 @@ public enum RuntimeClass: String, Sendable {
       throw .hostProcessForbidden(reason: "this node has --host-processes=off")
     }
     if let level = pod.json["podSecurity"]?.string {
-      throw .hostProcessForbidden(reason: "its namespace enforces PodSecurity \"\(level)\"")
+      throw .hostProcessForbidden(
+        reason: "its namespace enforces PodSecurity \"\(level)\" (an administrator can change that "
+          + "for new pods with `kubectl label --overwrite namespace \(pod.metadata.namespace) "
+          + "pod-security.kubernetes.io/enforce=privileged`)")
     }
   }
 }

@@ -77,6 +77,8 @@ public struct NodeReport: Hashable, Sendable {
     public var enforcedLimits: [String]
     public var enforcementError = ""
     public var containerSupportError: String?
+    /// Whether the agent runs as root, so that a privileged pod would too.
+    public var isRoot = false
 
     var unenforcedLimits: [String] { ["cpu", "memory"].filter { !enforcedLimits.contains($0) } }
 
@@ -178,7 +180,7 @@ public struct NodeReport: Hashable, Sendable {
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .strings(isolation.enforcedLimits),
         "notKeptLimits": .strings(isolation.unenforcedLimits),
-        "networkPolicies": .bool(enforcesPolicies),
+        "networkPolicies": .bool(enforcesPolicies), "root": .bool(isolation.isRoot),
         "shared": .strings(hasContainers ? [] : Self.sharedByProcesses),
       ],
     ])
