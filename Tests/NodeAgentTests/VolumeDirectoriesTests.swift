@@ -1,4 +1,5 @@
 import Base
+import Dispatch
 import Linux
 import NodeAgentCore
 import Testing
@@ -82,6 +83,25 @@ import Testing
       return try Files.status(file).mode
     }
     #expect(modes == [0o660, 0o600, 0o660, 0o600])
+  }
+
+  @Test func `a directory that was moved during the wait is not locked under its old path`() throws
+  {
+    let (volume, done) = (path + "/volume", DispatchSemaphore(value: 0))
+    try Files.makeDirectory(volume)
+    let waiter = ":\(try Files.status(volume).inode) "
+    let lock = try HostFileOperations.lockDirectory(volume)
+    DispatchQueue.global().async {
+      do { _ = try HostFileOperations.lockDirectory(volume) } catch { done.signal() }
+    }
+    let deadline = Machine.now() + .seconds(30)
+    // The kernel lists the holder and the waiter.
+    while try Files.read("/proc/locks").text.split(separator: waiter).count < 3 {
+      try #require(Machine.now() < deadline)
+    }
+    try Files.rename(volume, to: path + "/deleted")
+    try lock.unlock()
+    #expect(done.wait(timeout: .now() + 30) == .success)
   }
 
   @Test func `a local volume has the same path for any form of the node directory's path`() throws {

@@ -42,12 +42,15 @@ enum HostFileOperations {
     }
   }
 
-  /// Locks a directory until the returned descriptor is closed.
+  /// Locks a directory until the returned descriptor is closed. The previous holder may have moved
+  /// it, so the lock counts only if the path still leads to the locked directory.
   static func lockDirectory(_ path: String) throws(HostOperationError) -> FileDescriptor {
     try mapErrnoToHostFailure(to: "lock \(path)") { () throws(Errno) in
-      let directory = try Files.open(path, [.read, .directory])
-      try directory.lock()
-      return directory
+      while true {
+        let directory = try Files.open(path, [.read, .directory])
+        try directory.lock()
+        if try directory.status().inode == Files.status(path).inode { return directory }
+      }
     }
   }
 }
