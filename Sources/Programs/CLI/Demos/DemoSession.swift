@@ -31,7 +31,12 @@ public struct DemoSession: Sendable {
       "The demo creates its own namespace. All commands below run in that namespace.",
       "create namespace \(namespace)")
     let labels: JSONValue = ["keelson.dev/demo": .string(demonstration)]
-    let created = try await create(.namespace, namespace, ["metadata": ["labels": labels]])
+    let level = nodes.runContainers ? "baseline" : "privileged"
+    let own: JSONValue = [
+      "keelson.dev/demo": .string(demonstration),
+      "pod-security.kubernetes.io/enforce": .string(level),
+    ]
+    let created = try await create(.namespace, namespace, ["metadata": ["labels": own]])
     let owner: JSONValue = [
       "apiVersion": "v1", "kind": "Namespace", "name": .string(namespace),
       "uid": created["metadata"]?["uid"] ?? "",

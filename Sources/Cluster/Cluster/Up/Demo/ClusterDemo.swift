@@ -22,6 +22,7 @@ struct ClusterDemo {
   let loop: EventLoop
   let steps: StepPrinter
   private let runtime: RuntimeClass
+  private let namespace: String
 
   static let timeout = Duration.seconds(30)
   /// The timeout for a failover. A standby takes over only after the killed leader's 10 s lease has
@@ -37,6 +38,8 @@ struct ClusterDemo {
     let cannotRunContainers =
       desired == .containers && NodeDirectory(directory.path).containerSupportError() != nil
     runtime = cannotRunContainers ? .process : desired
+    // The default Pod Security level of a cluster that root runs forbids host processes elsewhere.
+    namespace = cannotRunContainers && plan.runsContainersAsRoot ? "kube-system" : "default"
   }
 
   func run() async throws {
@@ -113,11 +116,11 @@ struct ClusterDemo {
   {
     let startTime = Machine.now()
     let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
-    let path = "/apis/apps/v1/namespaces/default/deployments/\(DemoManifest.name)"
+    let path = "/apis/apps/v1/namespaces/\(namespace)/deployments/\(DemoManifest.name)"
     let outcome = try await api.get(path) == nil ? "created" : "configured"
     let documents = try YAMLDocument.documents(in: Bytes(manifest.text))
     try await api.apply(documents.first?.value ?? .null, at: path, manager: "keelson-demo")
-    steps.printStep("apply", "deployment.apps/\(DemoManifest.name) \(outcome)")
+    steps.printStep("apply", "deployment.apps/\(DemoManifest.name) \(outcome) in \(namespace)")
     try await awaitRollout(manifest, access)
     let elapsed = Machine.now() - startTime
     steps.printStep(
@@ -128,7 +131,7 @@ struct ClusterDemo {
   /// Waits until the rollout is complete, as defined by `kubectl rollout status`, and the old pods
   /// are deleted.
   private func awaitRollout(_ manifest: DemoManifest, _ access: DirectObjectClient) async throws {
-    let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
+    let key = ObjectKey(.deployment, namespace: namespace, name: DemoManifest.name)
     try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out waiting for the pods of the demo Deployment to become ready",
@@ -146,7 +149,7 @@ struct ClusterDemo {
   }
 
   private func pods(_ access: DirectObjectClient) async throws -> [StoredObject] {
-    try await access.list(.pod, in: "default").objects
+    try await access.list(.pod, in: namespace).objects
       .filter { $0.meta.labels["app"] == DemoManifest.name }
   }
 
