@@ -173,6 +173,9 @@ class SharedHost(lab.Case):
     def start_static_pod(self, cluster):
         manifest = lab.pod("static", "cat /proc/sys/kernel/random/uuid; exec sleep 3600", hostNetwork=True)
         Path(cluster.folder, "nodes/n1/manifests/static.json").write_text(json.dumps(manifest))
+        # An editor of the namespace could run commands in the pod through its mirror pod.
+        lab.until(lambda: "FailedMirrorPod" in cluster.ask("GET", "/api/v1/events")[1], "the rejection")
+        lab.run("kubectl", "label", "namespace", "default", lab.PRIVILEGED, env=cluster.environment)
         return lab.until(lambda: (response := cluster.ask("GET", "/api/v1/namespaces/default/pods/static-n1/log"))[0]
                          == 200 and response[1], "the log of the static pod")
 

@@ -75,6 +75,15 @@ public struct MirrorPodReconciler: Reconciler {
       report, into: mirror, on: node, in: view, now: context.now)
   }
 
+  /// The static pod runs although admission has rejected its mirror pod.
+  public func reportRejection(
+    _ rejection: WriteRejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> ReconcilePlan {
+    guard case .key(.actualPod(let name, _)) = key, let node = view[ObjectKey(.node, name: name)]
+    else { return .nothing }
+    return .recordingEvents([.warning(node, "FailedMirrorPod", rejection.message)], in: view)
+  }
+
   private static func planCreation(
     _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [StepPrecondition],
     in view: ClusterView
