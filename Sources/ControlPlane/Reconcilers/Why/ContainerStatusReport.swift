@@ -86,6 +86,9 @@ struct ContainerStatusReport {
     let policy = awaitedVolumeImage == nil ? "imagePullPolicy" : "the volume's pullPolicy"
     switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
+      if pullFailure.contains(bytes: "only root can run containers") {
+        return StatusExplanation("its node cannot run images", pullFailure)
+      }
       return StatusExplanation(
         "the image \(image) cannot be pulled", pullFailure,
         suggestion: "check the image name, the registry and the pod's imagePullSecrets")
