@@ -9,7 +9,7 @@ import Registry
 
 /// The effects of an upgrade on who can reach workloads, hosts, metrics and backups.
 extension HostUpgrade {
-  private var store: StoreClientFactory { .init(plan: plan, directory: directory, loop: loop) }
+  var store: StoreClientFactory { .init(plan: plan, directory: directory, loop: loop) }
 
   /// Throws if an Ingress has an empty or misspelled restriction, because the running version may
   /// still serve it.
@@ -52,11 +52,25 @@ extension HostUpgrade {
     printOutput("New backups are encrypted. To restore a copy of one, \(BackupKey.exportAdvice).")
   }
 
+  /// Prints the setting that keeps the monitor open to its existing clients.
+  func printOpenMonitor() async {
+    guard plan.roles.contains(.controlPlane) else { return }
+    let records = try? await store.withStore { try await $0.addOnRecords() }
+    let monitor = records?.first { $0.name == "monitoring" && $0.state == .enabled }
+    guard monitor?.choices["authentication"] == "none" else { return }
+    printOutput(
+      "The add-on monitoring keeps the setting authentication=none, so all pods can read all "
+        + "metrics.\nAfter the upgrade, give its clients a token, and set authentication=token; "
+        + "see 'keelson help monitoring'.")
+  }
+}
+
+extension StoreClientFactory {
   /// Prints the labels with which the upgrade keeps the existing workloads running.
   func printPodSecurityExemptions() async {
     guard plan.roles.contains(.controlPlane), plan.membership != nil || plan.runsContainersAsRoot
     else { return }
-    let rows = try? await store.withStore { store -> [[String]]? in
+    let rows = try? await withStore { store -> [[String]]? in
       var view = try await store.objects.readView(of: [DefaultPodSecurity.key])
       guard !DefaultPodSecurity.isChosen(in: view) else { return nil }
       for kind in PodSecurityExemption.kinds {
@@ -68,24 +82,12 @@ extension HostUpgrade {
     }
     guard let rows else { return }
     printOutput(
-      "The default Pod Security level becomes baseline, and new containers get the default seccomp "
-        + "profile.")
+      "The default Pod Security level becomes baseline. New containers get a seccomp profile, which "
+        + "stops 32-bit programs, user namespaces and io_uring; see 'keelson help changelog'.")
     guard !rows.isEmpty else { return }
     printOutput(
       "These namespaces get the label \(DefaultPodSecurity.enforceLabel)=privileged, so whoever "
         + "can edit them can still become root:\n"
         + TextTable.kubectl.text([["NAMESPACE", "REASON"]] + rows))
-  }
-
-  /// Prints the setting that keeps the monitor open to its existing clients.
-  func printOpenMonitor() async {
-    guard plan.roles.contains(.controlPlane) else { return }
-    let records = try? await store.withStore { try await $0.addOnRecords() }
-    let monitor = records?.first { $0.name == "monitoring" && $0.state == .enabled }
-    guard monitor?.choices["authentication"] == "none" else { return }
-    printOutput(
-      "The add-on monitoring keeps the setting authentication=none, so all pods can read all "
-        + "metrics.\nAfter the upgrade, give its clients a token, and set authentication=token; "
-        + "see 'keelson help monitoring'.")
   }
 }

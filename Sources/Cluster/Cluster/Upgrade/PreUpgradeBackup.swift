@@ -49,6 +49,14 @@ struct PreUpgradeBackup {
           among: $0, newest: BackupDirectory.fileName(of: path), retention: settings.retention)
       }
       steps.printStep("backup", "saved in \(path)")
+      // `keelson upgrade` has already described a running cluster.
+      guard stopped != nil else { return }
+      if host.needsKeyExport {
+        let effect =
+          host.awaitsKeyExport ? "backups stay on this host until you" : "to restore a copy,"
+        steps.printStep("backup key", "\(effect) \(BackupKey.exportAdvice)")
+      }
+      await access.printPodSecurityExemptions()
     } catch {
       throw CommandError(
         "the backup before the upgrade failed: \(error.messageWithoutAdvice)",

@@ -28,7 +28,7 @@ extension Command {
       printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
     }
     if !rows.isEmpty {
-      await upgrade.printPodSecurityExemptions()
+      await upgrade.store.printPodSecurityExemptions()
       await upgrade.printOpenMonitor()
     }
     try await upgrade.requireUpgradable(changes)
@@ -58,7 +58,7 @@ extension Command {
       skipsBackup: values.boolean("skip-backup"))
     try await upgrade.requireEffectiveIngressRestrictions()
     try await upgrade.requireRestorableBackups()
-    if try !upgrade.outdatedProcesses().isEmpty { await upgrade.printPodSecurityExemptions() }
+    if try !upgrade.outdatedProcesses().isEmpty { await upgrade.store.printPodSecurityExemptions() }
     let count = try await upgrade.apply()
     printOutput(
       count == 0
