@@ -5,7 +5,7 @@ import re
 import lab
 import test_backups
 from test_backups import DIRECTORY, findings, read, write
-from test_scheduled_backups import UPGRADE, files, record
+from test_scheduled_backups import UPGRADE, claim, create, files, record, stateful_set
 
 SECRETS = b"plain-text-value", b"PRIVATE KEY"
 
@@ -33,7 +33,8 @@ class Keys(test_backups.Case):
         self.assertIn(SECRETS[1], read(old, old.run("keelson backup /plain --plaintext > /dev/null; echo /plain").strip()))
 
         self.assertEqual(old.run("keelson backups export-key /key; keelson backups export-key /key; stat -c %a /key"), "600\n")
-        old.run("keelson down; keelson backup /backup")
+        self.assertIn("not a backup", old.fails("keelson backup /key --overwrite"))
+        old.run("keelson backup /backup; keelson down; keelson backup /backup --overwrite")
         self.assert_encrypted(old, "/backup")
         key = read(old, "/key")
         self.assertIn("manifest.json", test_backups.untar(test_backups.decrypt(read(old, automatic[0]), key.strip())))
@@ -56,12 +57,27 @@ class Keys(test_backups.Case):
         host.run("mkdir /share; keelson up --members 1; keelson store put /backup-settings", input=settings)
         self.assertIn("export-key", host.fails("keelson backups run"))
         self.assertEqual((files(host, "/share"), len(files(host)), findings(host)), ([], 1, ["BackupsPaused"]))
+        self.assertIn("stay on this host until", host.run(f"keelson down; echo 0.1.14 > {DIRECTORY}/run/version; keelson up"))
         host.run(UPGRADE)
         for command in "plan", "apply":
             self.assertIn("export-key", host.fails(f"keelson upgrade {command}"))
         host.run("keelson backups export-key /key; keelson upgrade apply")
         lab.until(lambda: record(host, "localhost")["lastSuccess"]["location"].startswith("/share/"), host.logs)
         self.assertEqual(findings(host), [])
+
+    @lab.slow(40)
+    def test_a_converted_and_reset_host_restores_with_its_key_and_its_volumes(self):
+        host, = self.machines("m1")
+        host.run("keelson up --members 1; keelson backups export-key /key; keelson backups run")
+        create(host, claim("data"), stateful_set("db", "echo start >> /data/file; exec sleep 3600", ["data"]))
+        host.kubectl("rollout", "status", "statefulset/db")
+        host.run("keelson init --convert; keelson backup /backup; keelson reset --force; keelson restore /backup")
+        self.assertEqual(list(self.hosts(host)), ["n1"])
+        lab.until(lambda: host.kubectl("exec", "db-0", "--", "cat", "/data/file", check=False).count("start") > 1, host.logs)
+        host.run("keelson reset --force --purge --delete-backups --yes")
+        self.assertEqual(host.run(f"find {DIRECTORY} -type f"), "")
+        self.assertIn("yourself", host.fails("keelson up --members 1; keelson backups run; keelson down --purge"
+                                             "; keelson reset --purge --delete-backups --yes"))
 
     @lab.slow(40)
     def test_three_new_hosts_share_one_key_and_fail_only_the_items_that_need_a_decision(self):

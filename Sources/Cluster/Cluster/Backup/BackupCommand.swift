@@ -16,7 +16,7 @@ extension Command {
     flags.declare(
       "plaintext", .boolean,
       help: "do not encrypt the backup, which contains all Secrets and the private keys of the CAs")
-    flags.declare("overwrite", .boolean, help: "replace FILE if it exists")
+    flags.declare("overwrite", .boolean, help: "replace FILE if it is a backup")
     flags.declare(
       "verify", .boolean, help: "verify and describe the backup in FILE instead of writing one")
     flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")

@@ -40,7 +40,8 @@ struct BackupPassphrase: Sendable {
     guard !secret.isEmpty, bytes.count <= Self.bytesMax else {
       throw CommandError(
         "the passphrase file \(path) must contain between 1 and \(Self.bytesMax) bytes",
-        advice: "create one with 'openssl rand -base64 32'")
+        advice: "use the file that encrypted the backup; for new backups, create one with "
+          + "'openssl rand -base64 32'")
     }
   }
 

@@ -87,6 +87,15 @@ final class BackupWriter {
       advice: "choose another name, or use --overwrite")
   }
 
+  /// Throws if the file is not empty and is not a backup. It may be the exported key.
+  static func requireReplaceable(_ path: String) throws {
+    guard Files.exists(path), case let start = try Files.open(path, .read).read(64), !start.isEmpty,
+      !BackupFormat.isEncrypted(start: start), !start.hasPrefix(Bytes(BackupFormat.manifestPath))
+    else { return }
+    throw CommandError(
+      "cannot replace \(path): it is not a backup", advice: "choose another name, or delete it")
+  }
+
   private func flush() throws {
     for piece in encoder.takeOutput() {
       if keepsReserve {

@@ -32,7 +32,7 @@ struct ClusterBackup {
   ) async throws -> BackupArchive {
     // Only a control plane host can decrypt the private keys of the CAs.
     if !plan.hasCAKeys { try plan.requireControlPlane() }
-    if !overwrites { try BackupWriter.requirePathUnused(path) }
+    try overwrites ? BackupWriter.requireReplaceable(path) : BackupWriter.requirePathUnused(path)
     let (endpoint, revision) = try await mostUpToDateMember()
     let manifest = BackupManifest(
       version: ProductVersion.text, created: Machine.wallTime(), cluster: plan.token,

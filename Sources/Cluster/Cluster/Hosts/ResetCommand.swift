@@ -24,6 +24,11 @@ extension Command {
         try await ClusterPurge(nil, in: directory, values: values, loop: loop)
           .run(steps: StepPrinter())
       }
+      if values.boolean("delete-backups"), (try? Files.list(directory.backups))?.isEmpty == false {
+        throw CommandError(
+          "only a cluster's own backups are deleted, and \(directory.path) has no cluster",
+          advice: "delete \(directory.backups) and \(directory.backupKeyFile) yourself")
+      }
       return 0
     }
     try await HostReset(plan: plan, directory: directory, loop: loop, values: values).run()

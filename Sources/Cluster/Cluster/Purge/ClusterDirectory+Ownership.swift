@@ -12,12 +12,15 @@ extension ClusterDirectory {
     // The plan lacks the nodes of sidecars, and those whose agents were started manually.
     var nodes = Set(names(in: "nodes").filter { NodeDirectory(nodePath($0)).isUsed })
     nodes.formUnion((plan?.nodes ?? []) + (plan?.inactive?.nodes ?? []))
+    var backups: [BackupSeries] = []
     if let plan {
-      // A host has logs of its former roles, and of the time before `keelson init --convert`.
+      // A host has files of its former roles, and of the time before `keelson init --convert`.
       members.formUnion(Self.singleHostMembers + [plan.hostName + "-store"])
       nodes.formUnion([plan.hostName, ClusterPlan.nodeName(0)])
+      backups = [plan.hostName, HostBackupStatus.singleHost].flatMap { host in
+        BackupSeries.Kind.allCases.map { plan.backupSeries($0, host: host) }
+      }
     }
-    let backups = BackupSeries.Kind.allCases.compactMap { plan?.backupSeries($0) }
     return try entries(members: members, nodes: nodes, backups: backups)
   }
 

@@ -61,6 +61,9 @@ struct ClusterPurge {
     }
     printSteps(for: purge.removals, "deleted", steps)
     printSteps(for: purge.kept, "kept", steps)
+    if purge.kept.contains(where: { $0.kind == .backupKey }) {
+      steps.printStep("later", "no command deletes these backups and keys; delete them yourself")
+    }
     steps.printStep("purge", try removeDirectory(keeping: purge.kept))
     return keepsData
   }

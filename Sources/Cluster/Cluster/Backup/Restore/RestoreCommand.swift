@@ -17,7 +17,9 @@ extension Command {
       help: "replace the data of the cluster or of a PVC without asking for confirmation")
     flags.declare(
       "force", .boolean, help: "restore even if the old store or control plane hosts still respond")
-    flags.declare("name", .text, help: "name of a new host and its Node (default: the hostname)")
+    flags.declare(
+      "name", .text,
+      help: "name of a new host and its Node (default: that of the volumes on it, or the hostname)")
     flags.declare(
       "address", .text,
       help: "IPv4 address that other hosts use to reach this host (default: its current address "

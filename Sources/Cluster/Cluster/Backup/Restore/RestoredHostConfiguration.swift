@@ -40,7 +40,8 @@ struct RestoredHostConfiguration {
       history.addUnknownHosts(membership.servers.hosts + [membership.host], backup: older)
     }
     let host = try Self.restoredHost(
-      values, after: membership.host, isExistingHost: existing != nil)
+      values, after: membership.host, isExistingHost: existing != nil,
+      defaultName: Self.nodeWithVolumes(in: directory, among: history))
     let hosts =
       existing == nil
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
@@ -95,12 +96,22 @@ struct RestoredHostConfiguration {
     return history
   }
 
+  /// Returns the name of the cluster's host whose volumes a reset has kept in the directory. Under
+  /// another name, the restored host would not use them.
+  private static func nodeWithVolumes(
+    in directory: ClusterDirectory, among history: HostMembershipHistory
+  ) -> String? {
+    history.includingUnregisteredHosts(HostList()).hosts.map(\.name).first { name in
+      let volumes = (try? Files.list(directory.nodePath(name) + "/volumes")) ?? []
+      return volumes.contains { $0.hasPrefix(bytes: "pvc-") }
+    }
+  }
+
   /// Returns the host after the restore. `previous` is this host if `isExistingHost` is set, and
   /// otherwise the host that wrote the backup.
-  private static func restoredHost(_ values: FlagValues, after previous: Host, isExistingHost: Bool)
-    throws
-    -> Host
-  {
+  private static func restoredHost(
+    _ values: FlagValues, after previous: Host, isExistingHost: Bool, defaultName: String?
+  ) throws -> Host {
     let required: HostRoles = [.store, .controlPlane]
     let roles = values.isGiven("roles") ? try values.roles() : previous.roles.union(required)
     guard roles.isSuperset(of: required) else {
@@ -113,7 +124,8 @@ struct RestoredHostConfiguration {
       let hostFlags = ["name", "address"].filter(values.isGiven).map {
         "--\($0)=\(values.text($0))"
       }
-      var host = try HostPreflight.makeHost(try flags.parse(hostFlags), towards: nil)
+      var host = try HostPreflight.makeHost(
+        try flags.parse(hostFlags), towards: nil, defaultName: defaultName)
       host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
       return host
     }

@@ -62,7 +62,11 @@ extension ClusterDirectory {
 
 extension ClusterPlan {
   func backupSeries(_ kind: BackupSeries.Kind) -> BackupSeries {
+    backupSeries(kind, host: hostName)
+  }
+
+  func backupSeries(_ kind: BackupSeries.Kind, host: String) -> BackupSeries {
     let id = Hex.encode(Digest.hash(Bytes(token), .sha256).prefix(4))
-    return BackupSeries(kind, host: hostName, clusterID: id)
+    return BackupSeries(kind, host: host, clusterID: id)
   }
 }
