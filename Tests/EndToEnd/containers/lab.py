@@ -14,6 +14,7 @@ left after `keelson down --purge`. Back-offs begin at 1 s here. A test looks lik
 """
 
 import contextlib
+import fnmatch
 import glob
 import http.client
 import json
@@ -40,6 +41,8 @@ KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/release/
 WHOLE = bool(os.environ.get("KEELSON_WHOLE"))
 REGISTRY = "127.0.0.1:5000"
 PRIVILEGED = "pod-security.kubernetes.io/enforce=privileged"
+# What tests write to a cluster directory. A purge keeps these, and nothing else.
+FILES_OF_TESTS = ("logs/hollow.log", "pki/mislaid", "nodes/*/seccomp/*", "nodes/*/manifests/*")
 PURGE = ("--purge", "--delete-backups", "--yes")
 DEADLINE_SECONDS = int(os.environ.get("LAB_DEADLINE_SECONDS", 60))
 
@@ -157,10 +160,8 @@ class Cluster:
     def __exit__(self, *_):
         if os.path.exists(f"{self.folder}/cluster.json"):
             self.down(*PURGE)
-        # A purge keeps the files that a test wrote, and the directories that contain them.
-        patterns = ("cluster.json", "client.json", "kubeconfig", "run", "store", "history", "images", "addons", "previous",
-                    "logs/supervise.log", "logs/audit", "pki/*/", "pki/*.key", "pki/*.json", "nodes/*/pods", "nodes/*/volumes/pvc-*")
-        left = [path for pattern in patterns for path in glob.glob(f"{self.folder}/{pattern}")]
+        left = {os.path.relpath(f"{parent}/{name}", self.folder) for parent, _, names in os.walk(self.folder) for name in names}
+        left = sorted(path for path in left if not any(fnmatch.fnmatch(path, pattern) for pattern in FILES_OF_TESTS))
         assert not left, f"left after the purge: {left}"
 
     def up(self, *flags):

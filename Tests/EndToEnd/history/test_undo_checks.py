@@ -96,6 +96,7 @@ class Quota(Case):
 
 class Namespaces(Case):
     def test_one_that_a_tool_created_again_gets_its_contents_back(self):
+        self.kubectl("label", "namespace", self.namespace, "pod-security.kubernetes.io/enforce-")
         self.create(manifest("ConfigMap", "content", data={"a": "1"}))
         self.kubectl("delete", "namespace", self.namespace)
         self.kubectl("create", "namespace", self.namespace, "--as=tool", "--as-group=system:masters")

@@ -58,9 +58,9 @@ class Editor(unittest.TestCase):
         team = self.editor("changes")
         team.create(*workloads("web", lab.pod("web", nodeSelector={"no": "node"}))[:3])
         for command in ("set image pod/web main=none", "set image deployment/web main=none",
-                        "debug pod/web --image=busybox --profile=sysadmin",
                         'patch daemonset/web -p {"spec":{"template":{"spec":{"hostPID":true}}}}'):
             self.assertIn("violates PodSecurity", team.kubectl(*command.split(), check=False).stderr, command)
+        self.assertIn("Forbidden", team.kubectl("debug", "pod/web", "--image=busybox", "--profile=sysadmin", check=False).stderr)
         label = "label", "namespace", "changes", "pod-security.kubernetes.io/enforce=privileged"
         self.assertIn("Forbidden", team.kubectl(*label, check=False).stderr)
 
