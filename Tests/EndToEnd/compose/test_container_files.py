@@ -1,5 +1,6 @@
 """Files outside of volumes. Docker keeps them until it removes or recreates the container."""
 
+import json
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -215,14 +216,53 @@ class ContainerFiles(ProjectCase):
     def test_up_fails_if_the_service_is_stopped_before_it_has_a_pod(self):
         self.write("compose.yaml", COUNTERS)
         self.compose("up", "-d", "job")
-        self.kubectl("create", "quota", "none", "--hard=count/pods=0")
-        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.count/pods}")
+        self.kubectl("create", "quota", "none", "--hard=count/replicasets.apps=0")
+        self.kubectl("wait", "quota/none", r"--for=jsonpath={.status.used.count/replicasets\.apps}")
         with ThreadPoolExecutor() as pool:
             errors = pool.submit(self.refusal, "up", "-d", "server")
             lab.until(lambda: self.kubectl("get", "deployments", "--output=name").stdout, "the Deployment")
             self.compose("stop", "server")
             self.assertIn("has been stopped", errors.result())
         self.kubectl("delete", "quota", "none")
+
+    @lab.slow(30)
+    def test_no_service_starts_without_the_volumes_of_its_image(self):
+        self.write("compose.yaml", COUNTERS + "  db: {image: redis, restart: always}")
+        self.compose("up", "-d", "job")
+        self.kubectl("create", "quota", "none", "--hard=count/pods=0")
+        self.kubectl("wait", "quota/none", "--for=jsonpath={.status.used.count/pods}")
+        self.assertIn("which paths of the image need volumes", self.refusal("up", "-d", "db"))
+        self.assertEqual(self.kubectl("get", "deployments", "--output=name").stdout, "")
+        self.kubectl("delete", "quota", "none")
+
+    @lab.slow(15)
+    def test_a_copy_that_does_not_fit_is_not_taken_for_complete(self):
+        disk = self.folder / "disk"
+        disk.mkdir()
+        lab.run("mount", "-t", "tmpfs", "-o", "size=1m", "disk", str(disk))
+        self.addCleanup(lab.run, "umount", "--lazy", str(disk))
+        self.write("compose.yaml", f"""
+            services: {{app: {{image: redis, volumes: ['copy:/usr']}}}}
+            volumes: {{copy: {{driver_opts: {{type: none, o: bind, device: {disk}}}}}}}
+            """)
+        self.assertIn("cannot copy the image's files", self.refusal("up", "-d"))
+        self.assertEqual(list(disk.iterdir()), [])
+        lab.run("mount", "-o", "remount,size=100m", str(disk))
+        self.compose("up", "-d")
+        self.assertTrue((disk / "bin/redis-cli").exists())
+
+    @lab.slow(20)
+    def test_a_stop_that_would_delete_files_needs_a_confirmation(self):
+        self.write("compose.yaml", COUNTERS)
+        self.compose("create", "job")
+        limits = {"limits": [{"type": "Container", "default": {"ephemeral-storage": "1Gi"}}]}
+        self.kubectl("create", "-f-", input=json.dumps({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "l"}, "spec": limits}))
+        self.compose("up", "-d", "server")
+        self.kubectl("delete", "limitrange", "l")
+        for command in "stop", "restart", "kill":
+            self.assertIn("the files of server", self.refusal(command, "server"))
+        self.await_starts("refused", server=1)
+        self.compose("stop", "--yes")
 
     @lab.slow(30)
     def test_start_tries_again_instead_of_repeating_an_earlier_error(self):

@@ -202,6 +202,12 @@ class Runtimes(lab.Case):
         self.assertEqual((os.path.ismount(folder), os.listdir(folder)), (True, []))
         self.assertRegex(said, "containers cannot start: .*apt-get install .*runc")
 
+    def test_an_invalid_registries_file_starts_no_cluster(self):
+        cluster = lab.Cluster()
+        Path(cluster.folder, "registries.yaml").write_text("mirrors: [")
+        self.assertIn("every image pull would fail", cluster.keelson("up", check=False).stderr)
+        self.assertFalse(Path(cluster.folder, "cluster.json").exists())
+
     def test_crun_replaces_runc_only_on_cgroups_that_it_supports(self):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)
         hide = f'mount --bind /dev/null {lab.need("runc", "runc")} && exec "$@"'

@@ -144,6 +144,7 @@ class OtherSite(Case):
         old, new = self.machines("old", "new")
         write(old, "/etc/policy.yaml", POLICY)
         old.run(f"keelson init {AUDIT}; keelson backup /backup.tar --plaintext")
+        self.assertIn("--audit-policy-file", old.fails("rm /etc/policy.yaml; keelson backup /incomplete.tar --plaintext"))
         files = untar(read(old, "/backup.tar"))
         old.power_off()
         write(new, "/backup.tar", with_checksums({name: data for name, data in files.items() if data != POLICY}))

@@ -69,8 +69,11 @@ class Figures(shop.Case):
                  ' / sum(rate(answers_total{pod=~"{{canary}}-.*"}[5s]))')
         gate = {"name": "errors", "initialDelay": "6s", "successCondition": "result < 0.05",
                 "provider": {"prometheus": {"query": query}}}
+        # This check fails if it sees a series outside of its namespace.
+        scope = {"name": "scope", "initialDelay": "6s", "successCondition": "result == 1",
+                 "provider": {"prometheus": {"query": "absent(kube_node_info)"}}}
         self.start({"canary": {"steps": [{"setWeight": 25}, {"pause": {}}],
-                               "analysis": {"metrics": [gate]}}})
+                               "analysis": {"metrics": [gate, scope]}}})
         with self.traffic("blue", "green", "HTTP/1.1 404 Not Found") as calls:
             self.apply("green")
             self.await_pause(25)

@@ -299,6 +299,9 @@ class HashComparison(IntegrityCase):
         cluster = self.start(self.restored("one", "other"))
         until(lambda: "CORRUPT" in etcdctl(cluster, "alarm", "list").stdout, "the alarm", seconds=20)
         self.assertIn("corrupt cluster", etcdctl(cluster, "put", "k", "v", check=False).stderr)
+        hashes = subprocess.run([KEELSON, "store", "endpoint", "hashkv", "--endpoints", ",".join(each.client for each in cluster)],
+                                capture_output=True, text=True, check=False)
+        self.assertEqual((hashes.returncode, "different data hashes" in hashes.stderr), (1, True), hashes.stderr)
 
 
 class BitFlips(IntegrityCase):

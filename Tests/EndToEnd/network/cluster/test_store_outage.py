@@ -128,7 +128,6 @@ class Limits(ServiceCase):
         self.await_services()
         self.assertFalse(self.create_config_map(1))
         self.delete("", "configmaps")
-        self.store("compact", re.search(r"keelson store compact (\d+)", self.status().stdout)[1])
         lab.until(lambda: self.status().returncode == 0, "the alarm to clear")
         self.assertTrue(self.create_config_map(1))
 
