@@ -30,7 +30,7 @@ def root(*further, suite="bookworm"):
 
 
 def host_root() -> str:
-    return root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
+    return root("iproute2", "iptables", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
 
 
 def firewall_root() -> str:
