@@ -68,7 +68,7 @@ extension HostUpgrade {
 extension StoreClientFactory {
   /// Prints the labels with which the upgrade keeps the existing workloads running.
   func printPodSecurityExemptions() async {
-    guard plan.roles.contains(.controlPlane), plan.membership != nil || plan.runsContainersAsRoot
+    guard plan.roles.contains(.controlPlane), plan.nodes.isEmpty || plan.runsContainersAsRoot
     else { return }
     let rows = try? await withStore { store -> [[String]]? in
       var view = try await store.objects.readView(of: [DefaultPodSecurity.key])
