@@ -105,7 +105,7 @@ class Released(unittest.TestCase):
         self.shell("my-shop", "deploy/my-db", "echo rows | tee /named/file /anonymous/file")
         self.stop_install_start()
         self.shell("my-shop", "deploy/my-db", "true")
-        for commands in "up -d", "restart", "stop; start", "up -d --force-recreate":
+        for commands in "up -d", "restart --yes", "stop --yes; start", "up -d --force-recreate":
             for command in commands.split(";"):
                 self.compose("my_shop", PROJECT, *command.split())
             pod = self.compose("my_shop", PROJECT, "ps", "-q").stdout.strip()
