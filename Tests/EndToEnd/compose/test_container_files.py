@@ -1,12 +1,16 @@
 """Files outside of volumes. Docker keeps them until it removes or recreates the container."""
 
+import hashlib
 import json
+import re
+import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import lab
 from compose_rig import ProjectCase, objects
+from test_confinement import archive
 
 COUNTERS = """
     x-all: &all
@@ -250,6 +254,25 @@ class ContainerFiles(ProjectCase):
         lab.run("mount", "-o", "remount,size=100m", str(disk))
         self.compose("up", "-d")
         self.assertTrue((disk / "bin/redis-cli").exists())
+
+    @lab.slow(15)
+    def test_a_failed_copy_deletes_no_file_of_the_user(self):
+        # The image has `sh` and `rm`, but neither `ls` nor `cp`.
+        libraries = re.findall(r"(/\S+) \(", lab.run("ldd", "/bin/dash").stdout)
+        programs = {"bin/sh": "/bin/dash", "bin/rm": shutil.which("busybox")} | {path[1:]: path for path in libraries}
+        layer = archive({name: Path(path).read_bytes() for name, path in programs.items()} | {"data/rows": b"sample"})
+        config = {"os": "linux", "architecture": "amd64", "rootfs": {"diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
+        manifest = [{"Config": "config", "RepoTags": ["minimal:1"], "Layers": ["layer"]}]
+        lab.cluster.keelson("image", "load", text=False, input=archive(
+            {"layer": layer, "config": json.dumps(config).encode(), "manifest.json": json.dumps(manifest).encode()}))
+        for name in "rows", "notes":
+            self.write(f"disk/{name}", "mine")
+        self.write("compose.yaml", f"""
+            services: {{app: {{image: "minimal:1", command: [sh, -c, ":"], volumes: ["rows:/data"]}}}}
+            volumes: {{rows: {{driver_opts: {{type: none, o: bind, device: {self.folder}/disk}}}}}}
+            """)
+        self.assertIn("the image needs `sh` and `cp`", self.compose("up", "-d").stderr)
+        self.assertEqual([path.read_text() for path in (self.folder / "disk").iterdir()], ["mine", "mine"])
 
     @lab.slow(20)
     def test_a_stop_that_would_delete_files_needs_a_confirmation(self):

@@ -98,11 +98,17 @@ extension ProjectTranslation {
   /// It is a separate pod, because an init container would prevent an image without a shell from
   /// ever starting.
   public func volumeInitializationPod(of service: Service, for mounts: [Mount]) -> JSONValue {
-    // A partial copy is removed, because the next attempt skips a volume that has files.
+    // A partial copy is removed, because the next attempt skips a volume that has files. Only the
+    // image's names are removed, and nothing if `ls` cannot have shown that the volume was empty.
     let script = """
       while [ $# -gt 0 ]; do
         if [ -d "$1" ] && [ -z "`ls -A "$2"`" ]; then
-          cp -a "$1/." "$2" || { code=$?; rm -rf "$2"/* "$2"/.[!.]* "$2"/..?*; exit $code; }
+          cp -a "$1/." "$2" || {
+            code=$?
+            ls -A "$2" > /dev/null &&
+              for file in "$1"/* "$1"/.[!.]* "$1"/..?*; do rm -rf "$2/${file##*/}"; done
+            exit $code
+          }
         fi
         shift 2
       done
