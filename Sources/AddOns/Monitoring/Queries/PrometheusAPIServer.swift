@@ -88,7 +88,9 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
       }
     }
     let query = { [self] in handleQuery(request, to: target, on: stream) }
-    guard requiresToken, let tokens else { return query() }
+    guard requiresToken, let tokens else {
+      return authorizeReader(request, on: stream, then: query)
+    }
     // This is the permission for `kubectl top pods`, which the role `view` includes.
     let permission = AccessPermission("list", "pods", group: "metrics.k8s.io", in: namespace)
     tokens.authorize(request.fields, for: [permission]) { [self] result in
