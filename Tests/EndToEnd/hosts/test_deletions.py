@@ -71,9 +71,9 @@ class Ownership(machines.Case):
         host = self.host
         host.run(f"cd {DIRECTORY}; mkdir /logs store scratch; touch /logs/access.log; ln -s /logs logs"
                  "; mount -t tmpfs disk store; mount -t tmpfs disk scratch; touch scratch/notes"
-                 "; keelson store up --members 1; keelson store down; mount -o remount,ro store")
+                 "; keelson store up --members 1; keelson store down; mount -o remount,bind,ro store")
         self.assertIn("cannot remove", host.fails("keelson store down --purge"))
-        host.run(f"mount -o remount,rw {DIRECTORY}/store; keelson store down --purge; mountpoint {DIRECTORY}/store")
+        host.run(f"mount -o remount,bind,rw {DIRECTORY}/store; keelson store down --purge; mountpoint {DIRECTORY}/store")
         self.assertEqual((files(host), host.run("ls /logs")), ({"logs", "scratch/notes"}, "access.log\n"))
         host.run("keelson store up --members 1")
 

@@ -110,7 +110,10 @@ struct ClusterProcesses {
   {
     do throws(Errno) {
       let handle = try ProcessDescriptor(pid: process.pid)
-      guard try isStillRunning(process) else { return true }
+      // A process whose main thread is a zombie may still have threads, which keep its files open.
+      guard try ProcessStatus.read(pid: process.pid)?.startTicks == process.startTicks else {
+        return true
+      }
       var epoll = try Epoll()
       try epoll.add(handle.rawValue, .readable, data: 0)
       var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
