@@ -126,32 +126,3 @@ final class ClientCoreRunner {
     return connection
   }
 }
-
-/// A client's connections, one for each endpoint that is in use.
-final class ConnectionTable {
-  private let endpoints: [StoreEndpoint]
-  private let connector: any MemberConnector
-  private var connections: [Int: WeakConnection] = [:]
-
-  private struct WeakConnection {
-    weak var connection: (any MemberConnection)?
-  }
-
-  init(_ endpoints: [StoreEndpoint], _ connector: any MemberConnector) {
-    self.endpoints = endpoints
-    self.connector = connector
-  }
-
-  func connection(to endpoint: Int) throws(CallFailure) -> any MemberConnection {
-    if let connection = connections[endpoint]?.connection { return connection }
-    let connection = try connector.connect(to: endpoints[endpoint])
-    connections[endpoint] = WeakConnection(connection: connection)
-    return connection
-  }
-
-  func remove(_ connection: any MemberConnection) {
-    for (endpoint, cached) in connections where cached.connection === connection {
-      connections[endpoint] = nil
-    }
-  }
-}

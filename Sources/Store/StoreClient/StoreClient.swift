@@ -62,7 +62,11 @@ public final class StoreClient: Sendable {
     self.endpoints = endpoints
     self.options = options
     self.loop = loop
-    let connections = LoopBound(on: loop) { ConnectionTable(endpoints, connector) }
+    let connections = LoopBound(on: loop) {
+      let table = ConnectionTable(endpoints, connector)
+      if options.followsMembers { table.followMembers(on: loop) }
+      return table
+    }
     self.connections = connections
     var configuration = ClientCore.Configuration(
       endpointCount: endpoints.count, initialEndpoint: initialEndpoint,

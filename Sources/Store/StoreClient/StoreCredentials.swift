@@ -43,6 +43,8 @@ public struct StoreClientOptions: Hashable, Sendable {
   public var responseBytesMax: Int?
   /// Whether each request and its result are logged to standard error, without their contents.
   public var logsRequests = false
+  /// Whether the client reads the member list, and fails over to members that were added later.
+  public var followsMembers = false
 
   public init(
     requestTimeout: Duration = .seconds(5), dialTimeout: Duration = .seconds(2),

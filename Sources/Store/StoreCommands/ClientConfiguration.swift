@@ -62,6 +62,7 @@ public struct ClientConfiguration: Hashable, Sendable {
     if endpoints.isEmpty {
       let store = try LocalStoreFinder(on: host, timeout: options.requestTimeout)
       (endpoints, file, notice) = (store.endpoints, store.file, store.notice)
+      options.followsMembers = file != nil
     } else if usesTLS, !hasCertificates {
       file = try host.clientFile()
     }
@@ -83,6 +84,7 @@ public struct ClientConfiguration: Hashable, Sendable {
   func withOnly(endpoint: String) -> ClientConfiguration {
     var single = self
     single.endpoints = [endpoint]
+    single.options.followsMembers = false
     return single
   }
 

@@ -159,7 +159,7 @@ extension CommandSession {
     }
     for endpoint in configuration.endpoints where values.boolean("auto-defrag") {
       console.write(Bytes("Defragmenting \(GoStringFormatting.quoted(endpoint))\n"))
-      slowConfiguration.endpoints = [endpoint]
+      slowConfiguration = slowConfiguration.withOnly(endpoint: endpoint)
       _ = try await ImportStoreClient(endpoint, try makeClient(slowConfiguration)).call {
         (client) async throws(StoreError) in try await client.defragment()
       }

@@ -65,6 +65,7 @@ extension ClientConfiguration {
     _ console: CommandConsole
   ) throws(CommandFailure) -> ClientConfiguration {
     var other = self
+    other.options.followsMembers = false
     other.endpoints = endpoints.split { $0 == "," || $0 == " " }.map(String.init)
     other.credentials = StoreCredentials(
       trustedCAs: values.nonEmptyText(prefix + "cacert"),
