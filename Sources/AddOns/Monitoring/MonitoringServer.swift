@@ -17,6 +17,9 @@ public final class MonitoringServer {
   private var cluster: ClusterWatch?
   private var ruler: RulerRunner?
 
+  /// The time within which every target is discovered and scraped once after a start.
+  private static let firstScrapesDuration = Duration.seconds(15)
+
   /// Starts immediately. Without a client, only the static targets are scraped.
   public init(_ settings: MonitorSettings, client: APIClient?, loop: EventLoop, logger: Logger)
     throws
@@ -41,6 +44,7 @@ public final class MonitoringServer {
     }
     let fixed = settings.staticTargets + [own] + clusterStatusTargets(settings, loop: loop)
     pool.setTargets(fixed)
+    try markEndedSeriesStale(loop: loop)
     guard let client else { return }
     port.tokens = TokenReviewer(client: client, loop: loop)
     let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
@@ -69,6 +73,26 @@ public final class MonitoringServer {
     pool.stop()
     port.close()
     storage.close()
+  }
+
+  /// Ends the series of the previous process that the first scrapes do not continue. Otherwise they
+  /// would keep alerts active for the lookback period.
+  private func markEndedSeriesStale(loop: EventLoop) throws {
+    let (start, worker) = (Machine.wallTime().milliseconds, try WorkerPool(threads: 1))
+    _ = loop.schedule(after: Self.firstScrapesDuration) { [storage] in
+      let snapshot = storage.snapshot()
+      loop.runInBackground(to: worker) {
+        (try? snapshot.seriesEnded(at: start)) ?? []
+      } completion: { ended in
+        withExtendedLifetime(worker) {}
+        for labels in ended {
+          var series = SeriesHandle(labels, ignoresLimit: true)
+          _ = storage.withWriter {
+            $0.append(Sample(time: start, value: Sample.staleMarker), to: &series)
+          }
+        }
+      }
+    }
   }
 
   private func registerTargetHandlers() {
