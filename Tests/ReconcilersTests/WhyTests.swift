@@ -189,6 +189,39 @@ import Testing
         .hasSuffix("of persistentvolume/v; it would fit if you add the label zone=a to n1."))
   }
 
+  @Test mutating func `why offers to move the volume of a cordoned node`() {
+    let node: JSONValue = ["key": "kubernetes.io/hostname", "operator": "In", "values": ["n1"]]
+    let affinity: JSONValue = ["required": ["nodeSelectorTerms": [["matchExpressions": [node]]]]]
+    scene.world.edit(ObjectKey(.node, name: "n1"), ["spec", "unschedulable"], true)
+    scene.run(
+      StorageScene.volume("v", "1Gi", ["nodeAffinity": affinity]),
+      StorageScene.claim("data", ["storageClassName": "manual"]), StorageScene.pod())
+    #expect(
+      scene.why(.pod, "p").contains(
+        "uncordon n1 or move its data with 'keelson hosts move-claim default/data"))
+  }
+
+  @Test mutating func `why names the obstacle of an unused claim that no pod can get`() {
+    scene.run(
+      StorageScene.storageClass("own"),
+      StorageScene.claim("data", ["storageClassName": "own", "accessModes": ["ReadWriteMany"]]))
+    let sentence = scene.why(.persistentVolumeClaim, "data")
+    #expect(
+      sentence.contains("accessible from one node only") && !sentence.contains("create a pod"))
+  }
+
+  @Test mutating func `why explains a pending resize`() {
+    scene.run(
+      StorageScene.storageClass(
+        "manual",
+        ["provisioner": "other", "volumeBindingMode": "Immediate", "allowVolumeExpansion": true]),
+      StorageScene.volume("v"), StorageScene.claim("data", ["storageClassName": "manual"]))
+    scene.world.edit(
+      StorageScene.key(.persistentVolumeClaim, "data"),
+      ["spec", "resources", "requests", "storage"], "2Gi")
+    #expect(scene.why(.persistentVolumeClaim, "data").contains("has not been resized to 2Gi"))
+  }
+
   @Test mutating func `why explains a topology spread constraint that counts a tainted node`() {
     let taints: JSONValue = [["key": "control", "effect": "NoSchedule"]]
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "taints"], taints)

@@ -12,6 +12,10 @@ extension ObjectStatusExplainer {
       if let cause = explainNodeFailure(of: claim) {
         return cause.prependingEffect("\(title) is bound to \(volume), but is unavailable")
       }
+      if claim.needsExpansion {
+        return explainPendingResize(of: claim).prependingEffect(
+          "\(title) is bound to \(volume), but has not been resized to \(claim.request)")
+      }
       let report = latestVolumeProblem(of: claim.object).map {
         ", but its node has reported: \($0)"
       }
@@ -23,6 +27,15 @@ extension ObjectStatusExplainer {
       return explainBindingBlocker(to: claim, followsPods: followsPods).prependingEffect(
         "\(title) is Pending")
     }
+  }
+
+  private func explainPendingResize(of claim: VolumeClaim) -> StatusExplanation {
+    if claim.status.conditions["FileSystemResizePending"] != nil {
+      return StatusExplanation(
+        "its file system is resized when a pod starts", suggestion: "restart the pod that uses it")
+    }
+    return StatusExplanation(
+      newestWarningMessage(about: claim.object) ?? "its provisioner has not finished the resize")
   }
 
   /// Explains why the node that has a claim's local volume does not work.
@@ -79,6 +92,11 @@ extension ObjectStatusExplainer {
     if storage?.waitsForConsumer == true, claim.selectedNode == nil {
       guard let pod = view.members(of: .users(ofClaim: claim.key)).first(where: \.isActivePod)
       else {
+        if !hasMatch, let storage, storage.provisioner == LocalProvisioner.identity,
+          let reason = LocalVolumeRequest(claim: claim, storage: storage).unsupportedFeature
+        {
+          return StatusExplanation(reason)
+        }
         return StatusExplanation(
           "its StorageClass waits for the first consumer, and no pod uses the PVC",
           suggestion: "create a pod that uses it")

@@ -35,6 +35,11 @@ struct LocalVolumeRequest {
       return "a local volume is created on its pod's node, so the StorageClass needs "
         + "volumeBindingMode: WaitForFirstConsumer"
     }
+    return unsupportedFeature
+  }
+
+  /// The reason why a local volume cannot satisfy the PVC on any node.
+  var unsupportedFeature: String? {
     if claim.accessModes.contains(where: { $0 != "ReadWriteOnce" && $0 != "ReadWriteOncePod" }) {
       return
         "a local volume is accessible from one node only; use ReadWriteOnce or ReadWriteOncePod, "

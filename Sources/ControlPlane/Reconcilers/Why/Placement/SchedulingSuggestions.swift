@@ -187,7 +187,13 @@ struct SchedulingSuggestions {
         node.spec.unschedulable = false
       }
     }
-    .map { "if you uncordon \($0.name)" }
+    .map { node in
+      let claims = (dryRun.filters.volumes?.volumes ?? []).filter { $0.spec.nodeAffinity != nil }
+        .compactMap(\.spec.claimRef).map { "\($0.namespace)/\($0.name)" }
+      let move = "'keelson hosts move-claim \(claims.joined(separator: " ")) --node NODE'"
+      return "if you uncordon \(node.name)"
+        + (claims.isEmpty ? "" : " or move its data with \(move)")
+    }
   }
 
   private static func removeTaint(_ key: String, from node: inout CoreV1.Node) {
