@@ -142,6 +142,15 @@ import Testing
     expectConsistency(cluster)
   }
 
+  @Test func `addresses come from the published IPv4 range`() throws {
+    var cluster = try cluster("fd00:96::/112")
+    try cluster.commit(.delete(#require(cluster.view[ServiceRanges.published]), DeleteOptions()))
+    _ = try cluster.create(
+      .serviceCIDR, ["metadata": ["name": "kubernetes"], "spec": ["cidrs": ["172.21.0.0/24"]]])
+    let created = try cluster.create(.service, service([:]))
+    #expect(texts("clusterIPs", of: created).first?.hasPrefix("172.21.0.") == true)
+  }
+
   @Test func `an exhausted IPv6 range does not leak an IPv4 address`() throws {
     var cluster = try cluster("fd00:96::/124")
     // Of the 15 addresses, the first and the tenth are never allocated.

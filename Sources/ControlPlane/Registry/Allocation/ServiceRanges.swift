@@ -7,14 +7,14 @@ public import ReconcilerKit
 /// The ranges for Service addresses and node ports (kube-apiserver's `--service-cluster-ip-range`
 /// and `--service-node-port-range`), and the selection of free ones.
 public struct ServiceRanges: Equatable, Sendable {
-  public let ipv4: IPRange
+  public var ipv4: IPRange
   /// Only a dual-stack cluster has this range.
   public var ipv6: IPRange?
   public let nodePorts: ClosedRange<Int64>
   /// The ranges of the additional ServiceCIDRs from which addresses may be allocated.
   private var added: [IPRange] = []
 
-  /// The ServiceCIDR `kubernetes`. All writers of Services read the IPv6 range from it, so they
+  /// The ServiceCIDR `kubernetes`. All writers of Services read the ranges from it, so they
   /// agree without configuration.
   public static let published = ObjectKey(.serviceCIDR, name: "kubernetes")
 
@@ -50,7 +50,9 @@ public struct ServiceRanges: Equatable, Sendable {
   public func includingServiceCIDRs(in view: ClusterView) -> ServiceRanges {
     let listed = view[Self.published].map { NetworkingV1.ServiceCIDR($0).spec.cidrs } ?? []
     var ranges = self
-    ranges.ipv6 = listed.compactMap { IPRange($0) }.first(of: .v6)
+    let published = listed.compactMap { IPRange($0) }
+    ranges.ipv4 = published.first { $0.family == .v4 && $0.prefixLength <= 30 } ?? ipv4
+    ranges.ipv6 = published.first(of: .v6)
     ranges.added = Self.additionalRanges(in: view, includingDeleted: false)
     return ranges
   }
