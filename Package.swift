@@ -278,7 +278,13 @@ let table = [
       "ReconcilerKit", "Registry", "Reconcilers", "ReconcilerRuntimeCore",
       "NodeNetwork", "NodeAgentCore", "NodeAgent", "ClusterCore",
     ]),
-  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON", "EtcdAPI", "ImageStoreCore"]),
+  Row(
+    "ClusterCore", "Cluster", .pure,
+    [
+      "Base", "JSON", "EtcdAPI", "Objects", "NetworkModel", "KubeClientCore", "ReconcilerKit",
+      "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ImageStoreCore",
+      "NodeNetworkCore", "NodeAgentCore", "AddOnBundles",
+    ]),
   Row(
     "Daemons", "Cluster", .shell,
     [
@@ -296,7 +302,7 @@ let table = [
       "EtcdAPI",
       "StoreServer", "StoreClient", "Objects", "Schemas", "NetworkModel", "KubeClientCore",
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
-      "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
+      "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
       "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore",
     ], excluded: ["Units"], plugins: ["EmbedPlugin"]),
@@ -328,7 +334,7 @@ let table = [
       "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
-      "KeelsonReconciler", "KVStore", "ControllerRuntime", "ClusterHistory",
+      "KeelsonReconciler", "KVStore", "ControllerRuntime", "ClusterHistory", "ClusterCore",
     ], plugins: ["CommitPlugin"]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -374,7 +380,7 @@ let tests: [String: [String]] = [
   "CELTests": [],
   "CLICoreTests": [],
   "CLITests": [],
-  "ClusterCoreTests": ["Cryptography"],
+  "ClusterCoreTests": ["Cryptography", "Simulator"],
   "ClusterHistoryTests": ["Simulator"],
   "ClusterTests": [],
   "ConformanceTests": ["APIServer", "NodeAgent"],
@@ -523,7 +529,8 @@ let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeNetworkCor
 /// The targets that tests import with `@testable`. The release build exports their internal
 /// symbols, so that the tests link the same object files as the product.
 let testable = [
-  "APIServerCore", "AddOnBundles", "CLI", "CLICore", "Cluster", "ClusterHistory", "Deflate",
+  "APIServerCore", "AddOnBundles", "CLI", "CLICore", "Cluster", "ClusterCore", "ClusterHistory",
+  "Deflate",
   "DeliveryCore", "DockerCore", "EventLoop", "ImageStoreCore", "Manual", "MesosCore",
   "MonitoringCore", "NodeAgent", "NodeAgentCore", "NodeNetworkCore", "ObjectRules", "Objects",
   "PodHistory", "ReconcilerKit", "ReconcilerRuntimeCore", "Reconcilers", "Schemas", "Simulator",

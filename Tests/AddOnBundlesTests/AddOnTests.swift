@@ -92,6 +92,7 @@ import Testing
   @Test func `every add-on works with its default settings`() {
     for addOn in AddOn.all {
       var context = AddOnContext()
+      context.registryAddress = "10.96.0.11"
       context.settings = addOn.effectiveSettings(with: [:])
       let addresses = addOn.bundle(context).addresses
       #expect(Set(addresses).count == addresses.count)

@@ -10,7 +10,8 @@ import Testing
   /// These can destroy data, and need a terminal or `--yes` to do so.
   static let confirming = """
     addon disable, compose down, compose kill, compose restart, compose rm, compose stop,
-    compose up, compose wait, down, hosts move-claim, reset, restore, store down, undo, volume rm
+    compose up, compose wait, down, hosts move-claim, hosts retire, reset, restore, store down,
+    undo, volume rm
     """
 
   /// These delete something, but keep that data, at least for recovery.

@@ -1,10 +1,10 @@
 import Base
+import ClusterCore
 import CommandKit
 import Cryptography
 import EventLoop
 import Linux
 import Testing
-
 @testable import CLI
 
 @Suite struct `The arguments of keelson undo` {

@@ -1,10 +1,11 @@
 import Base
-import ClusterCore
 import CommandKit
+import EtcdAPI
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 /// An empty cluster directory and a place for other files. Both are removed with this object.
 final class TemporaryCluster: Sendable {
@@ -20,6 +21,11 @@ final class TemporaryCluster: Sendable {
   deinit {
     // A leftover directory under /tmp does not affect other tests.
     try? Files.removeTree(root)
+  }
+
+  /// Runs a step that needs neither the store nor another host.
+  @discardableResult func run(_ step: HostStep) throws -> HostState {
+    try HostShell.runWithoutLoop(step, in: directory)
   }
 
   /// Returns a path outside the cluster directory.

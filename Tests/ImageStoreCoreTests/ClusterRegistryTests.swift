@@ -8,7 +8,8 @@ import Testing
   @Test func `the cluster registry uses no mirror, and only it gets the node's certificate`() throws
   {
     var settings = try RegistrySettings("mirrors: {'*': {endpoint: [mirror.example]}}", file: "f")
-    settings.trustClusterRegistry(trustedFile: "ca", certificateFile: "crt", keyFile: "key")
+    settings.trustClusterRegistry(
+      at: "10.96.0.11", trustedFile: "ca", certificateFile: "crt", keyFile: "key")
     let own = settings.endpoints(of: ClusterRegistry.name)
     #expect(own.map(\.url.authority) == ["10.96.0.11:5001"])
     #expect(!settings.tlsOptions(for: own[0].url, from: own[0]).includesSystemRoots)

@@ -6,6 +6,8 @@ import Testing
 
 func proxy(for url: String, _ environment: [String: String]) throws -> HTTPProxy? {
   var settings = RegistrySettings()
+  settings.trustClusterRegistry(
+    at: "10.96.0.11", trustedFile: nil, certificateFile: nil, keyFile: nil)
   settings.proxies = HTTPProxySettings { environment[$0] }
   return try settings.proxy(for: URL(url))
 }

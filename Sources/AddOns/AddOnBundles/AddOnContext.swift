@@ -17,6 +17,8 @@ public struct AddOnContext: Sendable {
   public var certificateDirectory = ""
   /// The address at which pods and API servers reach this host, or nil without a pod network.
   public var hostAddress: String?
+  /// The IP address of the registry's Service.
+  public var registryAddress = ""
   /// The port that was chosen for `AddOn.preferredPort`, or 0.
   public var port: UInt16 = 0
   /// The nodes that run on this host. Only these nodes have the add-on's image and directories.

@@ -1,4 +1,4 @@
-import Base
+public import Base
 public import Cryptography
 import HTTP
 public import ImageStoreCore
@@ -66,10 +66,20 @@ extension ImageDirectory {
   }
 }
 
+/// The address of the cluster's registry, and the CA and client certificate for it.
+public struct ClusterRegistryAccess: Sendable {
+  public let address: String
+  public let tls: TLSSettings
+
+  public init(serviceRange: IPv4Range, tls: TLSSettings) {
+    address = ClusterRegistry.address(in: serviceRange)
+    self.tls = tls
+  }
+}
+
 extension RegistrySettings {
-  /// Reads the optional `registries.yaml` and the proxy variables of this process. `cluster`
-  /// provides the CA and the client certificate for the cluster's registry.
-  public static func read(_ path: String, cluster: TLSSettings?) throws(ImageError)
+  /// Reads the optional `registries.yaml` and the proxy variables of this process.
+  public static func read(_ path: String, cluster: ClusterRegistryAccess?) throws(ImageError)
     -> RegistrySettings
   {
     let text: Bytes?
@@ -85,8 +95,9 @@ extension RegistrySettings {
     }
     if let cluster {
       settings.trustClusterRegistry(
-        trustedFile: cluster.trustedFile, certificateFile: cluster.credentials?.certificateFile,
-        keyFile: cluster.credentials?.privateKeyFile)
+        at: cluster.address, trustedFile: cluster.tls.trustedFile,
+        certificateFile: cluster.tls.credentials?.certificateFile,
+        keyFile: cluster.tls.credentials?.privateKeyFile)
     }
     return settings
   }

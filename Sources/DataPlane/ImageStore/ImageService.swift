@@ -1,5 +1,5 @@
 import Base
-public import Cryptography
+import Cryptography
 public import EventLoop
 public import ImageStoreCore
 public import Linux
@@ -9,7 +9,7 @@ public import Linux
 public final class ImageService {
   private let directory: ImageDirectory
   private let registriesFile: String
-  private let cluster: TLSSettings?
+  private let cluster: ClusterRegistryAccess?
   private let network: String?
   private let loop: EventLoop
   private let logger: Logger
@@ -41,10 +41,10 @@ public final class ImageService {
   private static let progressInterval = Duration.seconds(1)
 
   /// `registriesFile` is reloaded for each pull. Registry connections use the network namespace
-  /// mounted at `network`, or the caller's if that is nil. `cluster` holds the node's API
-  /// credentials, which also give access to the cluster's registry.
+  /// mounted at `network`, or the caller's if that is nil.
   public init(
-    directory: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
+    directory: String, registriesFile: String, cluster: ClusterRegistryAccess? = nil,
+    network: String? = nil,
     loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.directory = ImageDirectory(try Self.absolutePath(directory))

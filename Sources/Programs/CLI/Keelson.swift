@@ -1,5 +1,6 @@
 import Base
 import Cluster
+import ClusterCore
 import CommandKit
 import Daemons
 import Linux
@@ -71,7 +72,9 @@ public enum Keelson {
   /// All commands, including internal ones. A new command must be listed in `CommandGroup`.
   static let commands = CommandTable(
     program: "keelson", summary: Help.productSummary,
-    rows: listedCommands.rows + CommandGroup.internalCommands + [.recordPID, .complete],
+    rows: listedCommands.rows + CommandGroup.internalCommands + [
+      .recordPID, .foreground, .complete,
+    ],
     substitutes: CommandGroup.substitutes)
 
   /// The commands that help and shell completion offer.

@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 
 /// The pending events of a simulation, ordered by time and then by insertion.
 struct EventQueue<Event> {

@@ -1,3 +1,4 @@
+import AddOnBundles
 import Base
 import ClusterCore
 import JSON
@@ -115,8 +116,10 @@ extension HealthSnapshot {
     #expect(ClusterHealth(snapshot).store.failureTolerance == 1)
   }
 
-  @Test mutating func `an outdated add-on is reported with its host, and needs no action`() {
-    snapshot.outdatedAddOns = [.init(name: "monitoring", host: "c2")]
+  @Test mutating func `an outdated add-on is reported with its host, and needs no action`() throws {
+    var record = AddOnRecord(try .named("monitoring"), host: "c2")
+    (record.state, record.version) = (.enabled, 0)
+    snapshot.addOns = [record]
     let health = ClusterHealth(snapshot)
     #expect(snapshot.ids == ["VersionsDiffer"] && !health.needsAction)
     #expect(health.findings.first?.fix.contains("'keelson addon enable monitoring' on c2") == true)

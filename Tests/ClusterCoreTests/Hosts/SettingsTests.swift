@@ -18,7 +18,7 @@ private struct SettingsHost {
       case .record(let next): applied = try #require(AppliedSettings(next.json))
       case .write(let changes):
         for (key, value) in changes { local[key] = value.isEmpty ? nil : value }
-      case .restartComponents: running = local
+        running = local
       }
     }
   }

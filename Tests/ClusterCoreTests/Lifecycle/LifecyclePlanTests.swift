@@ -17,34 +17,6 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 }
 
 @Suite struct `Setup and start plans` {
-  @Test func `init deletes the files of an interrupted join`() throws {
-    var plan = HostSetupPlan(directory: "/d")
-    #expect(try plan.initSteps() == [.createCAs, .savePlan])
-    plan.hasJoinSecret = true
-    #expect(try plan.initSteps().first == .deleteJoinFiles)
-  }
-
-  @Test func `the only store member does not start without its data`() throws {
-    var plan = HostStartPlan(host: record("a", 1))
-    plan.memberDirectory = "/d"
-    #expect(try plan.steps().contains(.announce))
-    plan.servers = HostList([record("a", 1)])
-    #expect(throws: LifecycleError.memberDataMissing(directory: "/d")) { try plan.steps() }
-    plan.servers = HostList([record("a", 1), record("b", 2)])
-    #expect(try plan.steps().contains(.addMember))
-  }
-
-  @Test func `after a role change, the store member is added before the processes are updated`()
-    throws
-  {
-    var changed = record("a", 1)
-    changed.generation = 1
-    var plan = HostStartPlan(host: changed)
-    plan.servers = HostList([record("b", 2)])
-    let order = try plan.steps().filter { $0 == .addMember || $0 == .updateProcesses }
-    #expect(order == [.addMember, .updateProcesses])
-  }
-
   @Test(arguments: [
     (HostRoles.controlPlane, HostRegistrationPlan.Step?.some(.announce)), (.all, nil),
   ])

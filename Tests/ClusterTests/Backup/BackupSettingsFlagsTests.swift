@@ -1,10 +1,10 @@
 import Base
-import ClusterCore
 import CommandKit
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The flags of keelson backups config` {
   let cluster: TemporaryCluster

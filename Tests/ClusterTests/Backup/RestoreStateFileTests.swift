@@ -1,22 +1,21 @@
-import ClusterCore
 import CommandKit
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The state files of a restore` {
-  @Test func `an unreadable journal is an error, and a missing one is not`() throws {
+  @Test(
+    arguments: [\ClusterDirectory.restoreJournalFile, \.preRestoreServersFile]
+      as [any KeyPath<ClusterDirectory, String> & Sendable])
+  func `an unreadable file is an error, and a missing one is not`(
+    file: any KeyPath<ClusterDirectory, String> & Sendable
+  ) throws {
     let cluster = try TemporaryCluster()
-    #expect(try cluster.directory.readRestoreJournal() == nil)
-    try Files.makeDirectories(cluster.directory.restoreJournalFile)
-    #expect(throws: Errno.self) { try cluster.directory.readRestoreJournal() }
-  }
-
-  @Test func `an unreadable list of replaced servers is not treated as empty`() throws {
-    let cluster = try TemporaryCluster()
-    #expect(try PreRestoreServers(in: cluster.directory).addresses.isEmpty)
-    try Files.makeDirectories(PreRestoreServers.path(in: cluster.directory))
-    #expect(throws: Errno.self) { try PreRestoreServers(in: cluster.directory) }
+    let files = try HostFiles(in: cluster.directory)
+    #expect(files.journal == nil && files.preRestoreServers.addresses.isEmpty)
+    try Files.makeDirectories(cluster.directory[keyPath: file])
+    #expect(throws: CommandError.self) { try HostFiles(in: cluster.directory) }
   }
 }

@@ -1,11 +1,11 @@
 import Base
-import ClusterCore
 import CommandKit
 import EventLoop
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `Preparing a restore` {
   let cluster: TemporaryCluster
@@ -122,7 +122,7 @@ import Testing
     plan.apiServerFlags = ["--audit-policy-file=\(policy)"]
     func check(_ archive: BackupArchive) throws {
       try RestorePreflight(
-        archive: archive, target: target(archive), directory: directory, loop: EventLoop()
+        archive: archive, target: target(archive), directory: directory
       ).checkFlagFiles()
     }
     expectError(containing: policy) { try check(backup(of: plan)) }

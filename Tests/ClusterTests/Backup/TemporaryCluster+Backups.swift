@@ -1,9 +1,9 @@
 import Base
-import ClusterCore
 import Cryptography
 import Linux
 
 @testable import Cluster
+@testable import ClusterCore
 
 extension BackupManifest {
   static let sample = BackupManifest(

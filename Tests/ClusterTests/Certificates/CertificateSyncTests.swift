@@ -1,5 +1,4 @@
 import Base
-import ClusterCore
 import CommandKit
 import Cryptography
 import JSON
@@ -7,25 +6,27 @@ import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The PKI directory` {
   let cluster: TemporaryCluster
   let plan = ClusterPlan.singleHost()
   var directory: ClusterDirectory { cluster.directory }
   var files: PKIDirectory { PKIDirectory(cluster: directory) }
-  var leaves: [LeafCertificateSpec] { LeafCertificateSpec.all(of: plan, in: directory) }
+  let leaves: [LeafCertificateSpec]
 
   init() throws {
     cluster = try TemporaryCluster()
+    leaves = try LeafCertificateSpec.all(of: plan, in: cluster.directory)
     try sync { $0.createsMissingCAs = true }
   }
 
   @discardableResult
-  func sync(_ configure: (inout CertificateSync) -> Void = { _ in }) throws
-    -> CertificateSync.Outcome
+  func sync(_ configure: (inout CertificateSyncOptions) -> Void = { _ in }) throws
+    -> CertificateOutcome
   {
     var sync = CertificateSync(plan: plan, directory: directory)
-    configure(&sync)
+    configure(&sync.options)
     return try sync.run()
   }
 
@@ -203,8 +204,8 @@ import Testing
     #expect(try Files.read(path) == original)
   }
 
-  @Test func `a worker host gets only the certificates of its node and host agent`() {
-    let specs = LeafCertificateSpec.all(of: .of(.sample(2, .node), servers: []), in: directory)
+  @Test func `a worker host gets only the certificates of its node and host agent`() throws {
+    let specs = try LeafCertificateSpec.all(of: .of(.sample(2, .node), servers: []), in: directory)
     #expect(
       Set(specs.map(\.name)) == ["nodes/h2", "dns/h2", "api/h2", "agents/h2", "hosts/client"])
   }

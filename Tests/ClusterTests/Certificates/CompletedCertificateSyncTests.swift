@@ -2,6 +2,7 @@ import Base
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `A completed certificate sync` {
   private func sync(at time: Int64, nextDue: Int64) -> CompletedCertificateSync {

@@ -1,14 +1,19 @@
 import Base
-import ClusterCore
 import CommandKit
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `Host settings` {
   let cluster: TemporaryCluster
-  var settings: HostSettings { HostSettings(directory: cluster.directory) }
+  var fileContents: [String: Bytes] {
+    get throws {
+      try cluster.run(HostSettings(.singleHost()).withLocalValues { _, _, _ in [] }).settingFiles
+        .mapValues(\.contents)
+    }
+  }
 
   init() throws { cluster = try TemporaryCluster() }
 
@@ -24,7 +29,7 @@ import Testing
     for (key, value) in values {
       var plan = ClusterPlan.singleHost()
       plan.setSettingValues([key: value])
-      #expect(try settings.values(in: ClusterPlan(decoding: plan.encoded)) == [key: value])
+      #expect(try ClusterPlan(decoding: plan.encoded).settingValues == [key: value])
       plan.setSettingValues([key: ""])
       #expect(plan == .singleHost(), "\(key)")
     }
@@ -52,10 +57,11 @@ import Testing
   @Test func `only the known settings files are written or deleted`() throws {
     try write("plan", to: cluster.directory.clusterFile)
     try write("old", to: cluster.directory.schedulerFile)
-    try settings.writeFiles(
-      ["registries.yaml", "scheduler.yaml", "cluster.json", "../other"],
-      contents: ["registries.yaml": "new", "../other": "new"])
-    #expect(try settings.fileContents() == ["registries.yaml": "new"])
+    try cluster.run(
+      HostSettings.writeFiles(
+        ["registries.yaml", "scheduler.yaml", "cluster.json", "../other"],
+        ["registries.yaml": "new", "../other": "new"], in: cluster.directory))
+    #expect(try fileContents == ["registries.yaml": "new"])
     #expect(Files.exists(cluster.directory.clusterFile) && !Files.exists(cluster.file("other")))
   }
 
@@ -64,12 +70,13 @@ import Testing
     shared.id = "1"
     shared.set("agent-flag.max-pods", to: "--max-pods=9", local: nil)
     for name in ["registries.yaml", "scheduler.yaml"] {
-      shared.set(name, to: SettingKey.value(ofFile: Bytes(name)), local: nil)
+      shared.set(name, to: name.sha256Digits, local: nil)
       shared.files[name] = Base64.encode(Bytes(name))
     }
-    var plan = ClusterPlan.of(.sample(2, .node), servers: [])
-    try settings.applyInitialSettings(shared.limited(to: .node), in: &plan)
-    #expect(plan.nodeSettings.agentFlags == ["--max-pods=9"])
-    #expect(try settings.fileContents() == ["registries.yaml": "registries.yaml"])
+    let settings = HostSettings(.of(.sample(2, .node), servers: []))
+    let plan = try cluster.run(settings.saveWithInitialSettings(shared.limited(to: .node))).files
+      .plan
+    #expect(plan?.nodeSettings.agentFlags == ["--max-pods=9"])
+    #expect(try fileContents == ["registries.yaml": "registries.yaml"])
   }
 }

@@ -1,15 +1,15 @@
 import Base
-import ClusterCore
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The firewall ports of a host` {
   /// Returns the TCP ports that `host` opens for `sender`.
   func ports(of host: Host, for sender: Host) throws -> Set<UInt16> {
     let cluster = try TemporaryCluster()
     let plan = ClusterPlan.of(host, servers: [.sample(1), .sample(2), .sample(3, .node)])
-    let rules = try RequiredFirewallTraffic(plan, directory: cluster.directory).rules
+    let rules = try RequiredFirewallTraffic(plan, observing: HostFiles(in: cluster.directory)).rules
     let script =
       IPTablesListing(":INPUT DROP [0:0]", family: .v4).planUpdate(to: rules).script ?? ""
     let lists = script.split(byte: "\n").map { $0.split(byte: " ") }

@@ -1,5 +1,4 @@
 import Base
-import ClusterCore
 import CommandKit
 import Daemons
 import JSON
@@ -7,6 +6,7 @@ import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `Component command lines` {
   let cluster: TemporaryCluster
@@ -15,7 +15,9 @@ import Testing
   init() throws { cluster = try TemporaryCluster() }
 
   func table(_ plan: ClusterPlan) throws -> ProcessTable {
-    try ClusterCommandLines(plan, directory: directory, program: "/bin/keelson").table
+    try ClusterCommandLines(
+      plan, environment: HostEnvironment(of: plan, in: directory), program: "/bin/keelson"
+    ).table
   }
 
   /// Parses a command line with the flags that its component declares.
@@ -25,7 +27,7 @@ import Testing
     ]
     // The program removes the flag that only root's command lines end with.
     let words = row.command.dropFirst().drop { $0 == "store" }.prefix {
-      $0 != PrivilegeDropper.flag
+      $0 != ComponentUser.flag
     }
     let command = try #require(commands.first { $0.name == words.first })
     return try command.parse(Array(words.dropFirst()))
@@ -47,7 +49,8 @@ import Testing
     for seed: UInt64 in 0..<60 {
       let plan = ClusterPlan.generated(seed: seed)
       let names =
-        LeafCertificateSpec.all(of: plan, in: directory).map(\.name) + plan.domains.map(\.caName)
+        try LeafCertificateSpec.all(of: plan, in: directory).map(\.name)
+        + plan.domains.map(\.caName)
       let issued =
         names.flatMap { [directory.certificateFile($0), directory.privateKeyFile($0)] }
         + [
@@ -150,7 +153,7 @@ import Testing
     var plan = ClusterPlan.singleHost()
     (plan.hasStaticPods, plan.apiServerFlags) = (true, ["--oidc-client-id=$(A)"])
     try Files.replace(directory.clusterFile, with: plan.encoded)
-    try DerivedClusterFiles(directory: directory).writeAll(program: "/bin/keelson")
+    try cluster.run(HostProcesses.writeFiles(program: "/bin/keelson"))
     let manifests = directory.nodePath("n1") + "/manifests"
     #expect(
       try Files.list(manifests).sorted()

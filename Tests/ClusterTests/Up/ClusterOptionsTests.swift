@@ -1,10 +1,10 @@
 import Base
-import ClusterCore
 import CommandKit
 import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The options of keelson up` {
   func applying(_ arguments: [String], to base: ClusterPlan = .singleHost()) throws -> ClusterPlan {
@@ -106,14 +106,13 @@ import Testing
     ] as [(String, HostRoles?)])
   func `a flag that would have no effect is rejected`(argument: String, roles: HostRoles?) throws {
     let cluster = try TemporaryCluster()
-    let planning = ClusterPlanner(
-      directory: cluster.directory, options: try ClusterOptions(arguments: [argument]),
-      steps: StepPrinter())
+    let options = try ClusterOptions(arguments: [argument])
     let reason = roles == nil ? " cannot be decreased" : " has no effect"
     expectError(containing: argument.prefix { $0 != "=" } + reason) {
-      try planning.preparePlan(
-        from: roles.map { .of(.sample(2, $0), servers: [.sample(1)]) }
-          ?? .singleHost(nodes: 2, apiServers: 2))
+      let plan: ClusterPlan =
+        roles.map { .of(.sample(2, $0), servers: [.sample(1)]) }
+        ?? .singleHost(nodes: 2, apiServers: 2)
+      try cluster.run(ClusterPlanner(options: options, earlier: plan).steps)
     }
   }
 
@@ -156,12 +155,11 @@ import Testing
     argument: String, isMultiHost: Bool
   ) throws {
     let cluster = try TemporaryCluster()
-    let planning = ClusterPlanner(
-      directory: cluster.directory, options: try ClusterOptions(arguments: [argument]),
-      steps: StepPrinter())
+    let options = try ClusterOptions(arguments: [argument])
     let reason = isMultiHost ? " is a cluster-wide option" : " cannot be changed"
     expectError(containing: argument.prefix { $0 != "=" } + reason) {
-      try planning.preparePlan(from: isMultiHost ? .of(.sample(1), servers: []) : .singleHost())
+      let plan: ClusterPlan = isMultiHost ? .of(.sample(1), servers: []) : .singleHost()
+      try cluster.run(ClusterPlanner(options: options, earlier: plan).steps)
     }
     #expect(!Files.exists(cluster.directory.clusterFile))
   }

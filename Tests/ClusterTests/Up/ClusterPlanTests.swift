@@ -1,5 +1,4 @@
 import Base
-import ClusterCore
 import CommandKit
 import JSON
 import Linux
@@ -8,6 +7,7 @@ import NodeNetworkCore
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `The cluster plan` {
   let cluster: TemporaryCluster
@@ -140,7 +140,7 @@ import Testing
       try ClusterPlan.readExisting(in: directory).membership?.servers.hosts.map(\.name)
     }
     try Files.replace(directory.clusterFile, with: plan.encoded)
-    try HostMembership.saveServers(HostList([.sample(2)]), in: directory)
+    try cluster.run(.save(servers: HostList([.sample(2)])))
     #expect(try servers() == ["h2"])
     try write("[{", to: directory.serversFile)
     #expect(try servers() == ["h1"])

@@ -4,6 +4,7 @@ import Linux
 import Testing
 
 @testable import Cluster
+@testable import ClusterCore
 
 @Suite struct `Merging a kubeconfig` {
   let cluster: TemporaryCluster

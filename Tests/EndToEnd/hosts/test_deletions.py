@@ -122,6 +122,7 @@ class Confirmation(machines.Case):
         commands = {
             "reset": ("--force --purge", refusal), "restore": (f"{DIRECTORY}/backups/{backup}", refusal),
             "store down": ("--purge", "part of a cluster"), "hosts remove": ("n1 --force", "multi-host|single-host"),
+            "hosts retire": ("n1", "multi-host|single-host"),
             "hosts move-claim": ("default/db --to none", "."), "addon disable": ("registry --purge", 0),
             "image rm": ("none", "."), "node rm": ("none", "."), "stack rm": ("none", None), "volume rm": ("media", 0),
             "compose up": ("-d --renew-anon-volumes", 0), "compose rm": ("--stop --volumes", refusal),
@@ -161,8 +162,10 @@ class Confirmation(machines.Case):
         hook = {"preStop": {"exec": {"command": ["sh", "-c", "echo hook >> /data/file"]}}}
         start_pod_with_claim(control, "trap 'sleep 12; echo flushed >> /data/file; exit' TERM; sleep 3600 & wait",
                              main={"lifecycle": hook}, terminationGracePeriodSeconds=60)
-        self.assertIn("PVC default/db in", node.fails("keelson reset --purge"))
+        self.assertIn("keelson hosts retire n1", node.fails("keelson reset"))
+        self.assertIn("PVC default/db in", node.fails("keelson reset --purge --force"))
         self.assertEqual(control.kubectl("exec", "db", "--", "cat", "/data/file"), "precious\n")
-        node.run("keelson reset")
+        node.run("keelson reset --yes")
+        self.assertRegex(lab.run(*control.command("keelson status"), check=False).stdout, "WARNING ClaimWithoutHost: .*default/db")
         [data] = node.disk.glob("nodes/n1/volumes/pvc-*/files/data/file")
         self.assertEqual(data.read_text().split(), ["precious", "hook", "flushed"])

@@ -69,15 +69,15 @@ class Recovery(machines.Case):
     @lab.slow(20)
     def test_removing_a_host_names_the_volumes_on_it(self):
         self.join_and_write()
-        volume = self.control.kubectl("get", "pvc/data", "-ojsonpath={.spec.volumeName}")
         self.node.power_off()
-        self.assertIn(f"is on n1: {volume}.", self.control.run("keelson hosts remove n1 --force 2>&1"))
+        self.assertIn("only n1 has the volumes of the PVCs default/data.", self.control.run("keelson hosts remove n1 --force 2>&1"))
         self.assertIn('no host named "n1"', self.control.run("keelson token create --replace n1 2>&1"))
 
     @lab.slow(40)
     def test_reset_keeps_volumes_unless_it_purges(self):
         self.join_and_write()
-        said = self.node.run("keelson reset")
+        self.assertIn("default/data", self.node.fails("keelson reset"))
+        said = self.node.run("keelson reset --yes")
         self.assertEqual([path.name for path in self.node.disk.glob("*/*/*")], ["volumes"])
         self.assertRegex(said, f"data kept +{DIRECTORY}/nodes/n1/volumes")
         self.control.kubectl("delete", "pod/first", "--force", "--ignore-not-found")
@@ -85,7 +85,7 @@ class Recovery(machines.Case):
         self.node.join(self.control)
         self.start_pod("second")
         self.assertEqual(self.output("second"), ["first", "second"])
-        self.assertIn("data deleted", self.node.run("keelson reset; keelson reset --purge --yes"))
+        self.assertIn("data deleted", self.node.run("keelson reset --yes; keelson reset --purge --yes"))
         self.assertEqual(list(self.node.disk.glob("*/*/*")), [])
 
     @lab.slow(35)

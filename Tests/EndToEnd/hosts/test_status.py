@@ -293,7 +293,9 @@ class OneControlHost(StatusCase):
             c1.kubectl("delete", "namespace", "unused", "--wait=false")
         c1.kubectl(*re.search("'kubectl (delete pod [^']*)'", finding["fix"])[1].replace("NAME", "running").split())
         c1.kubectl("delete", "configmaps", "-lfiller")
-        self.follow(c1, self.status(c1)["findings"][0], "keelson store compact")
+        # The store may already have compacted by itself.
+        for finding in self.status(c1)["findings"][:1]:
+            self.follow(c1, finding, "keelson store compact")
         self.await_findings(c1)
 
         self.fill(until="StoreNoSpace")

@@ -45,6 +45,7 @@ private struct PipelinesBundle {
     let arguments = [
       "pipeline", "serve", "--kubeconfig", context.kubeconfig,
       "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateDirectory,
+      "--registry", context.registryAddress + ":443",
     ]
     return AddOnBundle(
       objects: [APIObjectReference("v1", "Namespace", name: namespace).makeObject()]

@@ -44,7 +44,7 @@ private struct RegistryBundle {
   let context: AddOnContext
 
   private let labels: JSONValue = ["app.kubernetes.io/name": "registry"]
-  private let names = [ClusterRegistry.name, ClusterRegistry.address]
+  private var names: [String] { [ClusterRegistry.name, context.registryAddress] }
 
   var bundle: AddOnBundle {
     AddOnBundle(
@@ -85,7 +85,7 @@ private struct RegistryBundle {
       ["name": "control", "port": .integer(RegistryServerRole.controlPort)],
     ]
     return registryObjectReference("v1", "Service").makeObject([
-      "spec": ["clusterIP": .string(ClusterRegistry.address), "selector": labels, "ports": ports]
+      "spec": ["clusterIP": .string(context.registryAddress), "selector": labels, "ports": ports]
     ])
   }
 

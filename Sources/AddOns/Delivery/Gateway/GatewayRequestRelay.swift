@@ -32,11 +32,11 @@ final class GatewayRequestRelay: ChannelDelegate {
   }
 
   func forward(head: Bytes) {
-    guard pod != nil, let host = SocketHost(ClusterRegistry.address) else { return }
+    guard pod != nil else { return }
     setTimeout(after: Self.transferTimeout)
     do {
       registry = try Channel(
-        to: SocketAddress(host, port: 443), serverName: ClusterRegistry.name, loop: gateway.loop,
+        to: gateway.registry, serverName: ClusterRegistry.name, loop: gateway.loop,
         settings: gateway.registrySettings, delegate: self)
       registry?.write(head)
       registry?.write(&body)

@@ -14,6 +14,7 @@ import Transport
 /// It runs on the event loop's thread for the lifetime of the process.
 public final class RegistryGateway {
   let loop: EventLoop
+  let registry: SocketAddress
   let registrySettings: ChannelSettings
   private let podSettings: ChannelSettings
   private let secret: APIObjectReference
@@ -29,7 +30,8 @@ public final class RegistryGateway {
   /// The directory must contain `ca.crt`, `serving.crt` and `serving.key`. The Secret contains the
   /// registry password.
   public init(
-    certificates directory: String, secret: APIObjectReference, client: APIClient, loop: EventLoop,
+    to registry: SocketAddress, certificates directory: String, secret: APIObjectReference,
+    client: APIClient, loop: EventLoop,
     logger: Logger
   ) throws {
     let credentials = TLSCredentials(
@@ -41,6 +43,7 @@ public final class RegistryGateway {
     // Use a long timeout, because the registry is paused during garbage collection.
     settings.handshakeTimeout = .seconds(300)
     registrySettings = settings
+    self.registry = registry
     self.secret = secret
     self.client = client
     self.loop = loop

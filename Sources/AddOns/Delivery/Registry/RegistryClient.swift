@@ -12,22 +12,24 @@ import Transport
 /// Calls the cluster's registry from one of the cluster's hosts.
 public struct RegistryClient: Sendable {
   private let http: HTTPClient
+  private let address: String
   private let authorization: Bytes
 
-  private static let origin = "https://\(ClusterRegistry.address)"
   /// A blob is sent in parts of this size, so that memory does not grow with a layer.
   private static let partBytes = 16 << 20
   private static let timeout = Duration.seconds(300)
 
-  /// `tls` must specify the cluster's CA and the caller's certificate.
-  public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
-    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
+  public init(_ access: ClusterRegistryAccess, password: String, loop: EventLoop)
+    throws(CryptoError)
+  {
+    address = access.address
+    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(access.tls)))
     authorization = Bytes("Basic " + Base64.encode(Bytes("\(RegistryServerRole.user):\(password)")))
   }
 
   /// Triggers a garbage collection, and returns a summary of what was removed.
   public func collectGarbage() async throws -> String {
-    try await send("POST", "\(Self.origin):\(RegistryServerRole.controlPort)/collect").body.text
+    try await send("POST", "https://\(address):\(RegistryServerRole.controlPort)/collect").body.text
   }
 
   /// Pushes an image from the directory under the path and tag of `name`. Blobs that the repository
@@ -37,7 +39,7 @@ public struct RegistryClient: Sendable {
   )
     async throws
   {
-    let repository = "\(Self.origin)/v2/\(name.path)"
+    let repository = "https://\(address)/v2/\(name.path)"
     for digest in image.layers + [image.id] {
       let known = try await send("HEAD", "\(repository)/blobs/\(digest)")
       if known.status != .ok {
@@ -67,7 +69,7 @@ public struct RegistryClient: Sendable {
     _ method: Bytes, _ url: String, body: Bytes = Bytes(),
     as type: String = "application/octet-stream"
   ) async throws -> HTTPResponse {
-    let subject = "the registry at \(ClusterRegistry.address)"
+    let subject = "the registry at \(address)"
     var fields = HeaderFields()
     fields.append("authorization", authorization)
     fields.append("content-type", Bytes(type))

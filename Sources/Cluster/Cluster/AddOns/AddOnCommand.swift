@@ -1,5 +1,6 @@
 import AddOnBundles
 import Base
+import ClusterCore
 public import CommandKit
 import EventLoop
 

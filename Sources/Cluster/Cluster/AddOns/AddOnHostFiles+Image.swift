@@ -1,5 +1,6 @@
 import AddOnBundles
 import Base
+import ClusterCore
 import CommandKit
 import ImageStore
 import ImageStoreCore
@@ -10,7 +11,8 @@ import NodeAgentCore
 extension AddOnHostFiles {
   /// The repository of the add-on's image. No registry can have this host name (RFC 2606), so a
   /// pull never replaces the image.
-  private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
+  private var repository: String { Self.imagePrefix + addOn.name }
+  static let imagePrefix = "keelson.invalid/addons/"
   private var images: ImageDirectory { ImageDirectory(directory.images) }
 
   /// Returns the programs to include in the add-on's image. Throws if this host cannot build and

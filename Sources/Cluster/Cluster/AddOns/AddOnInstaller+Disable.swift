@@ -1,4 +1,5 @@
 import AddOnBundles
+import ClusterCore
 import CommandKit
 import EventLoop
 import KubeClientCore
@@ -17,10 +18,7 @@ extension AddOnInstaller {
     record.state = .disabling
     if existingRecord != nil { try await objects.save(record) }
 
-    try host.deregister()
-    try processes.stopProcess(host.processName)
-    try await ReservedHostPorts.publish(
-      to: StoreClientFactory(plan: plan, directory: directory, loop: loop))
+    try await run([host.stopProcess, .publishReservedPorts(of: plan)])
     if let withdrawal = addOn.cleanup { try await objects.performCleanup(withdrawal) }
     let retained = try await objects.deleteObjects(record.objects, purges: purges)
     try await removeImages()

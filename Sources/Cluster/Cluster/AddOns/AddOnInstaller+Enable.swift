@@ -1,4 +1,6 @@
 import AddOnBundles
+import Base
+import ClusterCore
 import CommandKit
 import JSON
 import KubeClient
@@ -19,6 +21,13 @@ extension AddOnInstaller {
     let existingRecord = try await readRecordForUpdate()
     var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     var installation = try host.readInstallation() ?? host.newInstallation()
+    // Clients have saved the password, so it stays the same if the add-on moves to another host.
+    if record.objects.contains(AddOn.registrySecret),
+      let password = try await objects.api.get(AddOn.registrySecret.path)?["data"]?["password"]?
+        .string.flatMap(Base64.decode)
+    {
+      installation = AddOnInstallation(of: addOn, port: installation.port, password: password.text)
+    }
     installation.choices = try addOn.userSettings(after: assignments, earlier: record.choices)
     try requireHostFiles(in: installation.choices)
     var context = host.makeContext(installation)
@@ -36,11 +45,9 @@ extension AddOnInstaller {
     }
     let bundle = addOn.bundle(context)
     try host.install(installation, bundle: bundle)
-    try await ReservedHostPorts.publish(
-      to: StoreClientFactory(plan: plan, directory: directory, loop: loop))
-    _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
+    try await run([.publishReservedPorts(of: plan), HostCertificates(plan).renew()])
     let retained = try await applyChanges(changes)
-    try startOrStopProcess(of: bundle)
+    try await startOrStopProcess(of: bundle)
     record.recordCompletion(changes, keeping: retained, choices: installation.choices)
     try await objects.save(record)
     try lock.unlock()
@@ -65,8 +72,12 @@ extension AddOnInstaller {
   /// Throws if the supervisor runs a different Keelson executable, because an older one would not
   /// renew the add-on's certificates.
   private func requireSameSupervisorExecutable() throws {
-    let supervisor = try ProcessCommandLine(try ClusterProcesses(directory: directory).supervisor())
-    guard try supervisor?.isRunningExecutable(try Machine.executablePath()) == true else {
+    let supervisor = try ClusterProcesses(directory: directory).supervisor()
+    guard
+      try supervisor.flatMap({
+        try HostProcess(inspecting: $0, expecting: Machine.executablePath())
+      })?.runsOtherProgram == false
+    else {
       throw CommandError(
         "this keelson binary differs from the binary that the cluster is running",
         advice: "run 'keelson upgrade apply' to switch the cluster to this binary, then try again")
@@ -98,10 +109,11 @@ extension AddOnInstaller {
     return retained.map(\.address)
   }
 
-  private func startOrStopProcess(of bundle: AddOnBundle) throws {
-    guard bundle.process != nil else { return try processes.stopProcess(host.processName) }
-    try processes.updateProcessTable()
-    try processes.stopOutdatedProcesses()
+  private func startOrStopProcess(of bundle: AddOnBundle) async throws {
+    guard bundle.process != nil else {
+      return try await run(HostProcesses.stopAddOn(process: host.processName))
+    }
+    try await run([HostProcesses.updateAddOnRows, HostProcesses(plan).restartOutdatedAddOns])
     steps.printStep(
       "process", "\(host.processName), logging to \(directory.logFile(of: host.processName))")
   }

@@ -1,5 +1,6 @@
 import AddOnBundles
 import Base
+import ClusterCore
 import CommandKit
 import Cryptography
 import EventLoop
@@ -24,8 +25,9 @@ extension AddOnInstaller {
     for address in record.objects { try await awaitHealth(of: address) }
     var lastProblem: String?
     try await loop.pollUntil(within: objects.timeLeft, every: .milliseconds(100)) {
-      ClusterReadiness(plan: plan, directory: directory, loop: loop).errorWithLogTail(
-        "\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName)
+      HostReadiness(plan).error(
+        "\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName,
+        log: try? Files.read(directory.logFile(of: host.processName)), in: directory)
     } _: {
       lastProblem = try await processProblem(record)
       return lastProblem == nil ? true : nil
@@ -96,8 +98,8 @@ extension AddOnInstaller {
   }
 
   private func hostProblem() async throws -> String? {
-    let enabled = AddOnHostFiles.enabledAddOns(plan, in: directory).first {
-      $0.host.addOn.name == addOn.name
+    let enabled = try HostEnvironment(of: plan, in: directory).enabledAddOns(of: plan).first {
+      $0.files.addOn.name == addOn.name
     }
     guard let bundle = enabled?.bundle else {
       return "\(host.path) is missing or damaged; disable the add-on, and enable it again"

@@ -1,6 +1,6 @@
 import AddOnBundles
 import Base
-import ClusterCore
+public import ClusterCore
 import CommandKit
 public import EventLoop
 import KubeClient
@@ -12,11 +12,12 @@ public struct AddOnInstaller {
   let objects: AddOnObjectClient
   let loop: EventLoop
   let steps = StepPrinter()
+  /// The retiring host from which this host takes the add-on over.
+  var previousHost: String?
 
   var addOn: AddOn { host.addOn }
   var plan: ClusterPlan { host.plan }
   var directory: ClusterDirectory { host.directory }
-  var processes: AddOnProcesses { AddOnProcesses(plan: plan, directory: directory) }
   /// The name of this host in an `AddOnRecord`. It is empty in a single-host cluster.
   var hostName: String { plan.membership?.host.name ?? "" }
 
@@ -38,6 +39,10 @@ public struct AddOnInstaller {
     return try AddOnInstaller(host, timeout: objects.timeLeft, loop: loop)
   }
 
+  func run(_ step: HostStep) async throws {
+    try await directory.run([.file(.readAll), step], loop: loop)
+  }
+
   func isEnabled() async throws -> Bool { try await objects.readRecord()?.state == .enabled }
 
   /// Acquires the lock that serializes commands that change this host's processes.
@@ -57,7 +62,10 @@ public struct AddOnInstaller {
   /// the cluster.
   func readRecordForUpdate() async throws -> AddOnRecord? {
     guard let record = try await objects.readRecord() else { return nil }
-    guard !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host }) else {
+    guard
+      record.host == previousHost
+        || !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host })
+    else {
       throw CommandError(
         "the add-on \(addOn.name) is installed on the host \(record.host)",
         advice: "run this command on that host; if the host is permanently lost, "

@@ -1,10 +1,11 @@
 import AddOnBundles
 import Base
+import ClusterCore
 import CommandKit
 import ControllerRuntimeCore
 import JSON
 public import KubeClient
-public import KubeClientCore
+import KubeClientCore
 import Linux
 import Reconcilers
 
@@ -170,12 +171,5 @@ extension APIClient {
       }
     }
     return nil
-  }
-}
-
-extension APIObjectReference {
-  /// The command that explains why the object is stuck.
-  public var whyCommand: String {
-    "keelson why \(kind.lowercased())/\(name)" + (namespace.map { " -n \($0)" } ?? "")
   }
 }

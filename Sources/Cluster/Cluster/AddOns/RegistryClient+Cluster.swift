@@ -1,9 +1,11 @@
 import AddOnBundles
 import Base
-public import CommandKit
-public import Cryptography
+public import ClusterCore
+import CommandKit
+import Cryptography
 public import Delivery
 public import EventLoop
+public import ImageStore
 import JSON
 import KubeClient
 import KubeClientCore
@@ -19,17 +21,18 @@ extension RegistryClient {
       throw CommandError(
         "the registry add-on is not enabled", advice: "run 'keelson addon enable registry'")
     }
-    try self.init(tls: plan.registryTLSSettings(in: directory), password: password.text, loop: loop)
+    try self.init(plan.registryAccess(in: directory), password: password.text, loop: loop)
   }
 }
 
 extension ClusterPlan {
   /// Returns the mutual TLS settings for a command on this host that connects to the cluster's
   /// registry.
-  public func registryTLSSettings(in directory: ClusterDirectory) -> TLSSettings {
+  public func registryAccess(in directory: ClusterDirectory) -> ClusterRegistryAccess {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = directory.credentials(leaf)
-    return .client(
+    let tls = TLSSettings.client(
       credentials, trustedFile: caBundlePath(.api, in: directory), protocols: ["http/1.1"])
+    return ClusterRegistryAccess(serviceRange: network.serviceRange, tls: tls)
   }
 }

@@ -42,7 +42,7 @@ extension Command {
       steps: steps)
     backup.keepsReserve = volumes
     if backup.passphrase == nil, !isPlaintext {
-      if !backup.plan.hasCAKeys { try backup.plan.requireControlPlane() }
+      try backup.plan.requireCAKeys()
       let key = try await BackupKey(backup.access)
       try key.requireExported()
       backup.passphrase = key.passphrase

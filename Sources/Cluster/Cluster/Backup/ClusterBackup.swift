@@ -31,7 +31,7 @@ struct ClusterBackup {
     to path: String, addEntries: (BackupWriter, [String]) async throws -> Void = { _, _ in }
   ) async throws -> BackupArchive {
     // Only a control plane host can decrypt the private keys of the CAs.
-    if !plan.hasCAKeys { try plan.requireControlPlane() }
+    try plan.requireCAKeys()
     try overwrites ? BackupWriter.requireReplaceable(path) : BackupWriter.requirePathUnused(path)
     let (endpoint, revision) = try await mostUpToDateMember()
     let manifest = BackupManifest(

@@ -13,8 +13,8 @@ import StoreClient
 final class TemporaryStoreMembers {
   private(set) var endpoints: [String] = []
   private let access: StoreClientFactory
-  /// Prevents the host from starting during the backup. Nil if the caller holds that lock.
-  private var lock: FileDescriptor?
+  /// Prevents the host from starting during the backup. It is unused if the caller has that lock.
+  private let lock: HostShell
   private var processes: [Process] = []
 
   private var path: String { access.directory.run + "/stopped-store" }
@@ -33,7 +33,8 @@ final class TemporaryStoreMembers {
     others.endpoints = plan.otherEndpoints
     if (try? await others.mostUpToDateMember()) != nil { return nil }
     access = backup.access
-    if !isLocked { lock = try directory.acquireUpLock() }
+    lock = HostShell(directory, loop: backup.loop)
+    if !isLocked { try await lock.run(.lockCommands()) }
     // The host may have started before the lock was taken.
     guard try isHostStopped() else { return nil }
     do {
@@ -64,7 +65,9 @@ final class TemporaryStoreMembers {
       "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer,
       "--initial-cluster": "\(member.name)=\(peer)", "--listen-node-urls": "https://127.0.0.1:0",
     ]
-    let table = try ClusterCommandLines(access.plan, directory: access.directory).table
+    let table = ClusterCommandLines(
+      access.plan, environment: try HostEnvironment(of: access.plan, in: access.directory)
+    ).table
     let original = table[member.name]?.arguments ?? []
     let arguments = zip(original, original.dropFirst()).map { flags[$0] ?? $1 }
     let log = try Files.open(data + ".log", [.write, .create])

@@ -12,51 +12,30 @@ import Linux
 struct CertificateSync {
   let plan: ClusterPlan
   let directory: ClusterDirectory
-  /// The trust domains that advance their CA rotation now, even if it is not due.
-  var rotated: Set<TrustDomain> = []
-  /// Whether all leaf certificates are renewed, even if they are not due.
-  var renewsAll = false
-  /// Whether a CA is created for a trust domain that has none. This invalidates all existing
-  /// clients, so only `up` may set it.
-  var createsMissingCAs = false
-  var scope = Scope.everything
-  /// The hosts that a rotation waits for, unless `isForced` is set.
-  var hosts = CARotationPlan.HostRotationProgress()
-  var isForced = false
-  /// Whether to replace CAs that are expired or not yet valid. If set, no other rotation step is
-  /// performed.
-  var replacesInvalid = false
-
-  /// The certificates to update. In a multi-host cluster, CAs are updated in the store and leaf
-  /// certificates on each host.
-  enum Scope { case everything, authorities, leaves }
-
-  struct Outcome {
-    var domainsWithNewCA: [TrustDomain] = []
-    var steps: [(domain: TrustDomain, step: CARotationState.Step)] = []
-    /// The number of certificates issued, including CAs.
-    var issuedCount = 0
-    var nextDue = WallTime(milliseconds: .max)
-  }
+  var options = CertificateSyncOptions()
 
   private var files: PKIDirectory { PKIDirectory(cluster: directory) }
   private var settings: CertificateValidity { plan.certificateValidity }
 
   /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently. A failure in
   /// one trust domain does not block the others, and is thrown at the end.
-  func run() throws -> Outcome {
+  func run() throws -> CertificateOutcome {
     let lock = try Files.acquireLock(directory.pkiLock)
     let now = Machine.wallTime()
-    var outcome = Outcome()
+    var outcome = CertificateOutcome()
     var failures: [CommandError] = []
-    let leaves = scope == .authorities ? [] : LeafCertificateSpec.all(of: plan, in: directory)
+    let environment = try HostEnvironment(of: plan, in: directory)
+    let leaves =
+      options.scope == .authorities ? [] : LeafCertificateSpec.all(of: plan, in: environment)
     for domain in plan.domains {
       do {
         let signer = try syncCAs(domain, at: now, &outcome)
         for leaf in leaves where leaf.domain == domain {
           try syncLeaf(leaf, by: signer, at: now, &outcome)
         }
-        if domain == plan.effectiveDomain(for: .api), scope != .authorities, !plan.isStoreOnly {
+        if domain == plan.effectiveDomain(for: .api), options.scope != .authorities,
+          !plan.isStoreOnly
+        {
           try updateKubeconfig()
         }
       } catch let failure as CommandError {
@@ -67,7 +46,7 @@ struct CertificateSync {
       throw CommandError(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
     }
     try files.ensureServiceAccountKey()
-    for (host, bundle) in AddOnHostFiles.enabledAddOns(plan, in: directory) {
+    for (host, _, bundle) in environment.enabledAddOns(of: plan) {
       try host.updateKubeconfigAndCAs(of: bundle)
     }
     try restartOutdatedControllerManagers()
@@ -77,19 +56,20 @@ struct CertificateSync {
 
   /// Creates or rotates the domain's CAs as needed, and returns the signing CA.
   private func syncCAs(
-    _ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome
+    _ domain: TrustDomain, at now: WallTime, _ outcome: inout CertificateOutcome
   ) throws -> CertificateAuthority {
     var authorities =
       try TrustDomainCAs(reading: domain, from: files) ?? createCA(domain, at: now, &outcome)
-    if !replacesInvalid { try checkClock(now, against: authorities) }
-    guard scope != .leaves else { return authorities.signer }
+    if !options.replacesInvalid { try checkClock(now, against: authorities) }
+    guard options.scope != .leaves else { return authorities.signer }
     try authorities.moveSignerFirst()
     var rotation = CARotationPlan(now: now, validity: settings)
-    (rotation.hosts, rotation.isForced) = (hosts, isForced)
+    (rotation.hosts, rotation.isForced) = (options.hosts, options.isForced)
     let steps =
-      replacesInvalid
+      options.replacesInvalid
       ? rotation.replacementSteps(from: authorities.rotationState)
-      : try rotation.steps(from: authorities.rotationState, isRequested: rotated.contains(domain))
+      : try rotation.steps(
+        from: authorities.rotationState, isRequested: options.rotated.contains(domain))
     for step in steps {
       try authorities.apply(step, settings: settings, now: now)
       outcome.steps.append((domain, step))
@@ -99,10 +79,12 @@ struct CertificateSync {
     return authorities.signer
   }
 
-  private func createCA(_ domain: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
+  private func createCA(
+    _ domain: TrustDomain, at now: WallTime, _ outcome: inout CertificateOutcome
+  ) throws
     -> TrustDomainCAs
   {
-    guard createsMissingCAs else {
+    guard options.createsMissingCAs else {
       throw CommandError(
         "the CA certificate \(directory.certificateFile(domain.caName)) and its key are missing",
         advice: plan.membership == nil
@@ -127,10 +109,10 @@ struct CertificateSync {
 
   private func syncLeaf(
     _ leaf: LeafCertificateSpec, by signer: CertificateAuthority, at now: WallTime,
-    _ outcome: inout Outcome
+    _ outcome: inout CertificateOutcome
   ) throws {
     let certificate: Certificate
-    if !renewsAll, let existing = try files.readLeafCertificate(leaf.name),
+    if !options.renewsAll, let existing = try files.readLeafCertificate(leaf.name),
       leaf.isSatisfied(
         by: existing, signer: signer.certificate, at: now, validity: settings.leafValidity)
     {
@@ -145,7 +127,9 @@ struct CertificateSync {
   }
 
   private func updateKubeconfig() throws {
-    let desired = try Kubeconfig.makeSelfContained(plan, directory: directory).encoded
+    let desired = try Kubeconfig.makeSelfContained(plan, directory: directory) {
+      try Files.read($0)
+    }.encoded
     if Files.exists(directory.kubeconfig), try Files.read(directory.kubeconfig) == desired {
       return
     }
@@ -166,18 +150,6 @@ struct CertificateSync {
       if changes.contains(where: { $0 >= start }) {
         try processes.requestRestart(process, named: component.name)
       }
-    }
-  }
-}
-
-extension CARotationState.Step {
-  var resultDescription: String {
-    switch self {
-    case .introduce: "a new CA was created; both the old and the new CA are trusted"
-    case .promote: "the new CA now signs certificates; the old CA is still trusted"
-    case .retire: "the old CA is no longer trusted"
-    case .withdraw:
-      "the new CA was discarded because it was created while the clock was set to a future time"
     }
   }
 }

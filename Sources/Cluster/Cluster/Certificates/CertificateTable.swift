@@ -15,8 +15,8 @@ struct CertificateTable {
     self.now = now
     let files = PKIDirectory(cluster: directory)
     // A corrupt service account key prevents the next start, so it is also an error here.
-    _ = try files.readKey(PKIDirectory.serviceAccounts)
-    let leaves = LeafCertificateSpec.all(of: plan, in: directory).sorted { $0.name < $1.name }
+    _ = try files.readKey(LeafCertificateSpec.serviceAccountKey)
+    let leaves = try LeafCertificateSpec.all(of: plan, in: directory).sorted { $0.name < $1.name }
     for domain in plan.domains {
       if !plan.hasCAKeys {
         for authority in try files.readCertificates(domain.caName) {

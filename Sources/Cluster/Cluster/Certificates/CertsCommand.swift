@@ -30,8 +30,9 @@ extension Command {
     .forClusterCommand("keelson certs renew")
   } runOnCluster: { _, plan, directory, loop in
     try requireOwnership(of: directory)
-    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-      .run(renewsAll: true)
+    let outcome = try await directory.run(
+      [.file(.readAll), HostCertificates(plan).renew(all: true)], loop: loop
+    ).certificates.outcome
     printRotationSteps(outcome)
     printOutput(
       "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
@@ -53,8 +54,9 @@ extension Command {
   } runOnCluster: { values, plan, directory, loop in
     let named = try values.operands.map { try trustDomain(ofCA: $0, in: plan) }
     try requireOwnership(of: directory)
-    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-      .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
+    let rotate = HostCertificates(plan).rotate(
+      Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
+    let outcome = try await directory.run(rotate, loop: loop).certificates.outcome
     printRotationSteps(outcome)
     let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(\.step)
     if steps.contains(.introduce) {
@@ -72,15 +74,13 @@ extension Command {
     .forClusterCommand("keelson certs replace-ca")
   } runOnCluster: { _, plan, directory, loop in
     try requireOwnership(of: directory)
-    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-      .replaceInvalidAuthorities()
+    let outcome = try await directory.run(HostCertificates(plan).replaceInvalidCAs, loop: loop)
+      .certificates.outcome
     let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
     guard !replaced.isEmpty else {
       printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
       return 0
     }
-    // Restart the host agent, which uploads newer CAs only when it connects or the store changes.
-    _ = try ServerReconnection(directory: directory, loop: loop).restartHostAgent()
     printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
     printOutput(
       plan.membership == nil
@@ -100,7 +100,7 @@ extension Command {
     }
   }
 
-  private static func printRotationSteps(_ outcome: CertificateSync.Outcome) {
+  private static func printRotationSteps(_ outcome: CertificateOutcome) {
     for (domain, step) in outcome.steps {
       printOutput("\(domain.caName): \(step.resultDescription)")
     }

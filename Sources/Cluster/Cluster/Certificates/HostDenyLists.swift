@@ -8,7 +8,9 @@ import Linux
 /// generated from `HostMembershipHistory`, which a restore of the store does not change.
 struct HostDenyLists {
   let plan: ClusterPlan
-  let directory: ClusterDirectory
+  let environment: HostEnvironment
+
+  private var directory: ClusterDirectory { environment.directory }
 
   /// Writes the deny lists, even if they are empty, because a server rechecks open connections only
   /// if its deny list file exists.
@@ -43,37 +45,8 @@ struct HostDenyLists {
   }
 
   private func leafSpecs(ofHost name: String, roles: HostRoles) -> [LeafCertificateSpec] {
-    var other = plan
-    other.setMembership(
-      HostMembership(
-        host: Host(name: name, address: .loopback, roles: roles),
-        hostNetwork: IPv4Range(.loopback, prefixLength: 32)))
-    return LeafCertificateSpec.all(of: other, in: directory, withAddOns: false).filter(
+    let other = plan.assigned(to: Host(name: name, address: .loopback, roles: roles))
+    return LeafCertificateSpec.all(of: other, in: environment, withAddOns: false).filter(
       \.isRevocable)
-  }
-}
-
-extension HostStore {
-  /// Describes the access that a removed host has lost and the access that it retains.
-  func revocationNotice(for host: Host, in directory: ClusterDirectory) async throws -> String {
-    let records = try await records()
-    let hosts = try records.allHosts(historyIn: directory)
-    var lines = ["Its certificates are revoked, and its open connections are closed."]
-    let servers = hosts.serversWithoutHostCertificates(records.reports).map(\.name)
-    if host.roles.isServer, !servers.isEmpty {
-      lines.append(
-        "Warning: store and control plane certificates without a host uid stay valid until these "
-          + "hosts have renewed theirs: " + servers.joined(separator: ", ") + ".")
-    }
-    if host.roles.contains(.controlPlane) {
-      lines += [
-        "The administrator's kubeconfig from \(host.name) is not revoked, because users may have "
-          + "copies of it.",
-        "\(host.name) has the CA private keys, so an attacker who controls it can issue new "
-          + "certificates. Only a CA rotation protects against that, and only if the host is "
-          + "disconnected from the network first. See 'keelson help host-changes'.",
-      ]
-    }
-    return lines.joined(separator: "\n")
   }
 }

@@ -7,6 +7,7 @@ import EventLoop
 import JSON
 import KeelsonReconcilerCore
 import Linux
+import Objects
 import StoreClient
 
 extension Command {
@@ -83,7 +84,7 @@ private struct ReconcilerCertificate {
         "cannot issue the certificate: this host does not have the CA's private key",
         advice: "run this command on a control plane host")
     }
-    let leaf = LeafCertificateSpec(name: role, domain: domain, user: role, groups: [role])
+    let leaf = LeafCertificateSpec.reconcilerSpec(role: role, in: plan)
     let pair = try authorities.signer.issue(
       leaf.profile(at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity))
     let client = try StoreClientFactory(plan: plan, directory: cluster, loop: loop).client()
@@ -143,10 +144,8 @@ private struct ReconcilerCertificate {
   }
 
   private func writeClientFiles(_ pair: CertifiedKey) throws {
-    let endpoints =
-      try JSONValue(parsing: plan.clientFileContents(directory: cluster))["endpoints"] ?? []
     let clientFile: JSONValue = [
-      "endpoints": endpoints, "cacert": .string(Self.files.authority),
+      "endpoints": .strings(plan.advertisedEndpoints), "cacert": .string(Self.files.authority),
       "cert": .string(Self.files.certificate), "key": .string(Self.files.key),
     ]
     let contents = [

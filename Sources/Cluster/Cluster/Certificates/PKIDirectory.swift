@@ -10,8 +10,6 @@ import Linux
 struct PKIDirectory {
   let cluster: ClusterDirectory
 
-  static let serviceAccounts = "service-accounts"
-
   private static let deletionAdvice = "delete the file so that it is regenerated"
   private static let bundles = ParsedFileCache { try Certificate.parseAll(inPEM: $0) }
   private static let keys = ParsedFileCache { try PrivateKey(pem: $0) }
@@ -31,7 +29,7 @@ struct PKIDirectory {
   /// not match. Such a certificate can be issued again without loss.
   func readLeafCertificate(_ name: String) throws -> Certificate? {
     let (path, keyPath) = (cluster.certificateFile(name), cluster.privateKeyFile(name))
-    guard let pem = try readIfPresent(path), let keyPEM = try readIfPresent(keyPath),
+    guard let pem = try Files.readIfPresent(path), let keyPEM = try Files.readIfPresent(keyPath),
       let leaf = try? Self.bundles.value(of: path, contents: pem).first,
       let key = try? Self.keys.value(of: keyPath, contents: keyPEM)
     else { return nil }
@@ -84,7 +82,7 @@ struct PKIDirectory {
 
   /// Creates the service account signing key and its public key if either is missing.
   func ensureServiceAccountKey() throws {
-    let name = Self.serviceAccounts
+    let name = LeafCertificateSpec.serviceAccountKey
     let existing = try readKey(name)
     if existing != nil, Files.exists(cluster.publicKeyFile(name)) { return }
     let key = try existing ?? PrivateKey.generate()
@@ -95,18 +93,9 @@ struct PKIDirectory {
   private func readParsed<Value>(
     _ path: String, _ advice: String, _ parsed: ParsedFileCache<Value>
   ) throws -> Value? {
-    guard let bytes = try readIfPresent(path) else { return nil }
+    guard let bytes = try Files.readIfPresent(path) else { return nil }
     return try CommandError.withContext("cannot parse \(path)", advice: advice) {
       try parsed.value(of: path, contents: bytes)
-    }
-  }
-
-  private func readIfPresent(_ path: String) throws -> Bytes? {
-    do {
-      return try Files.read(path)
-    } catch {
-      if error == .notFound { return nil }
-      throw CommandError("cannot read \(path): \(error)")
     }
   }
 

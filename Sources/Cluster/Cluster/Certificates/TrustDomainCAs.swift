@@ -44,7 +44,7 @@ struct TrustDomainCAs {
         advice: advice)
     }
     (self.domain, self.files, self.signer) = (domain, files, signer)
-    successor = try files.readKey(domain.caName + Self.successorSuffix).flatMap(extractCA)
+    successor = try files.readKey(domain.caName + SharedCAs.successorSuffix).flatMap(extractCA)
     predecessors = trusted
   }
 
@@ -61,8 +61,6 @@ struct TrustDomainCAs {
       CertifiedKey(certificate: signer.certificate, key: signer.key), as: domain.caName)
   }
 
-  static let successorSuffix = "-next"
-
   var rotationState: CARotationState {
     CARotationState(
       signer: signer.certificate.lifetime, successor: successor?.certificate.lifetime,
@@ -72,7 +70,7 @@ struct TrustDomainCAs {
   mutating func apply(_ step: CARotationState.Step, settings: CertificateValidity, now: WallTime)
     throws
   {
-    let next = domain.caName + Self.successorSuffix
+    let next = domain.caName + SharedCAs.successorSuffix
     switch step {
     case .introduce:
       // Some clients try only the first CA with a given name, so each CA has a unique name.

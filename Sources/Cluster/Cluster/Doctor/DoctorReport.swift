@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 
 /// One result of a check of `keelson doctor`.

@@ -68,7 +68,7 @@ struct HostChecks {
     let fix = "free up disk space; pods are evicted when the disk is almost full"
     // For an existing cluster, the cluster checks report a disk that is almost full.
     if plan != nil { return disk.isAlmostFull ? [] : [.passed(text)] }
-    if free < ClusterStarter.freeBytesMin { return [.failed(text, fix: fix)] }
+    if free < HostShell.freeBytesMin { return [.failed(text, fix: fix)] }
     return [disk.isAlmostFull ? .warning(text, fix: fix) : .passed(text)]
   }
 
@@ -91,7 +91,7 @@ struct HostChecks {
     var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [ClusterPlan.nodeName(0)])
     if plan == nil { planned.network.isOn = true }
     guard planned.membership != nil || planned.network.isOn else { return [] }
-    let rules = try RequiredFirewallTraffic(planned, directory: directory).rules
+    let rules = try RequiredFirewallTraffic(planned, observing: HostFiles(in: directory)).rules
     let updates = try FirewallTable.detectTables().map { try $0.table.planUpdate(to: rules) }
       .filter { !$0.rules.isEmpty }
     guard !updates.isEmpty else {

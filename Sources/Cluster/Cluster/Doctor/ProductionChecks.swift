@@ -130,7 +130,9 @@ struct ProductionChecks {
     }
     let processes = try ClusterProcesses(directory: store.directory)
     let running = try plan.apiServers.compactMap {
-      try ProcessCommandLine(try processes.process($0.name))
+      try processes.process($0.name).flatMap {
+        try HostProcess(inspecting: $0, expecting: Machine.executablePath())
+      }
     }
     return [
       .expect(
@@ -141,11 +143,11 @@ struct ProductionChecks {
   }
 
   private func checkJoinTokens() throws -> [CheckResult] {
-    let tokens = JoinTokenExpiryFile(store.directory)
+    let timeLeft = try store.directory.joinTokenTimeLeft()
     let fix = "run 'keelson token list', and 'keelson token delete ID'"
-    guard try tokens.isInFuture() else { return [.passed("no join token is valid")] }
+    guard timeLeft > .zero else { return [.passed("no join token is valid")] }
     return [
-      try tokens.isInFuture(by: .seconds(86_400))
+      timeLeft > .seconds(86_400)
         ? .failed("a join token is valid for more than a day", fix: fix)
         : .warning("a join token is still valid, but expires within a day", fix: fix)
     ]

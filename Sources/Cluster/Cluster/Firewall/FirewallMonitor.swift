@@ -30,10 +30,7 @@ final class FirewallMonitor {
     let rules: [FirewallRule]
   }
 
-  static let pollInterval = Duration.seconds(1)
   private static let fullCheckInterval = Duration.seconds(10)
-  /// The names of the files in `run` and `pki` whose changes require a `checkAllTables`.
-  static let inputFiles = ["processes.json", "host-history.json", JoinTokenExpiryFile.fileName]
 
   init(directory: ClusterDirectory, logger: Logger) {
     self.directory = directory
@@ -60,7 +57,9 @@ final class FirewallMonitor {
         error.key == nil || tables.contains { $0.table == error.key }
       }
       guard !tables.isEmpty, let plan = try ClusterPlan.read(directory) else { return }
-      let firewall = HostFirewall(plan: plan, directory: directory)
+      let firewall = HostFirewall(
+        plan: try HostEnvironment(of: plan, in: directory).includingSidecars(in: plan),
+        directory: directory)
       guard firewall.isManaged else { return persistentErrors = [:] }
       let rules = try firewall.desiredRules()
       for (table, version) in tables where verified[table] != State(version: version, rules: rules)

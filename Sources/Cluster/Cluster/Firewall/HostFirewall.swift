@@ -18,16 +18,16 @@ struct HostFirewall {
       && (plan.membership != nil || plan.network.isOn)
   }
 
+  /// Reads `cluster.json` again, so that a concurrent update cannot restore older rules.
   func desiredRules() throws -> [FirewallRule] {
-    isManaged ? try RequiredFirewallTraffic(plan, directory: directory).rules : []
+    let files = try HostFiles(in: directory)
+    let current = files.environment.includingSidecars(in: try files.requirePlan())
+    guard HostFirewall(plan: current, directory: directory).isManaged else { return [] }
+    return try RequiredFirewallTraffic(current, observing: files).rules
   }
 
-  /// Updates the rules in one table. It reads `cluster.json` again under the lock, so that a
-  /// concurrent update cannot restore older rules.
   func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
-    try updateTable(table) {
-      try HostFirewall(plan: try .readExisting(in: directory), directory: directory).desiredRules()
-    }
+    try updateTable(table, to: desiredRules)
   }
 
   /// Adds, updates or removes the rules in all tables, and prints the result. A failure is only a
@@ -90,5 +90,24 @@ struct HostFirewall {
     if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }
     if let script = update.script { try table.apply(script) }
     return update
+  }
+}
+
+extension RequiredFirewallTraffic {
+  init(_ plan: ClusterPlan, observing files: HostFiles) throws {
+    let frontends = try (plan.network.isOn ? plan.clusterRanges : []).flatMap {
+      try NFTablesReader.ipvsFrontends($0.family)
+    }
+    self.init(
+      plan, files: files, frontends: frontends,
+      admitsHosts: try files.directory.joinTokenTimeLeft() > .zero)
+  }
+}
+
+extension ClusterDirectory {
+  /// Returns the time until the last join token expires, which is negative once it has.
+  func joinTokenTimeLeft() throws -> Duration {
+    let expiry = try Files.readIfPresent(joinTokenExpiryFile).flatMap { Int64($0.text) } ?? 0
+    return .milliseconds(max(0, expiry) - Machine.wallTime().milliseconds)
   }
 }

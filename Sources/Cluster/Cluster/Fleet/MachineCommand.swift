@@ -49,8 +49,11 @@ extension Command {
         let (host, membership) = (try RemoteHost(values), try plan.requireMembership())
         try plan.requireControlPlane()
         try host.installKeelson()
-        let line = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-          .createJoinCommand(roles: host.entry.host.roles, ttl: .seconds(120))
+        let line =
+          try await directory.run(
+            JoinTokens.create(in: plan, roles: host.entry.host.roles, ttl: .seconds(120)),
+            loop: loop
+          ).contents?.text ?? ""
         printOutput(try host.join(membership.host.address, tokenIn: line), terminator: "")
         return 0
       }

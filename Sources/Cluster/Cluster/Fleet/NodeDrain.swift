@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import EventLoop
 import HTTP
@@ -43,6 +44,8 @@ struct NodeDrain {
   let node: String
   let api: APIClient
   let loop: EventLoop
+  /// Whether pods without a controller are evicted too, which deletes them permanently.
+  var evictsUnmanagedPods = false
 
   /// The annotation that distinguishes a cordon for a reboot from an administrator's cordon, even
   /// after an interruption.
@@ -52,18 +55,20 @@ struct NodeDrain {
 
   func drain(timeout: Duration) async throws {
     if try await api.get(path)?["spec"]?["unschedulable"] != true { try await setCordon(true) }
-    var blocked = ""
-    do {
-      try await loop.pollUntil(within: timeout, every: .seconds(1)) {
-        CommandError("timed out draining \(node): \(blocked)", advice: "the host was not rebooted")
-      } _: {
-        guard let reason = try await evictPods() else { return Optional(true) }
-        blocked = reason
-        return nil
-      }
-    } catch {
+    do { try await evictPods(within: timeout, advice: "the host was not rebooted") } catch {
       try? await uncordon()
       throw error
+    }
+  }
+
+  func evictPods(within timeout: Duration, advice: String) async throws {
+    var blocked = ""
+    try await loop.pollUntil(within: timeout, every: .seconds(1)) {
+      CommandError("timed out draining \(node): \(blocked)", advice: advice)
+    } _: {
+      guard let reason = try await evictPods() else { return Optional(true) }
+      blocked = reason
+      return nil
     }
   }
 
@@ -88,7 +93,7 @@ struct NodeDrain {
     var reason: String?
     let selector = PercentEncoding.encoded("spec.nodeName=" + node)
     for pod in try await api.list("/api/v1/pods?fieldSelector=" + selector)
-    where Self.isEvictable(pod) {
+    where isEvictable(pod) {
       let metadata = pod["metadata"]
       let namespace = metadata?["namespace"]?.string ?? ""
       let name = metadata?["name"]?.string ?? ""
@@ -108,9 +113,10 @@ struct NodeDrain {
     return reason
   }
 
-  private static func isEvictable(_ pod: JSONValue) -> Bool {
+  private func isEvictable(_ pod: JSONValue) -> Bool {
     let owner = pod["metadata"]?["ownerReferences"]?.array?.first { $0["controller"] == true }
-    return owner.map { $0["kind"] != "DaemonSet" && $0["kind"] != "Node" } == true
-      && !["Succeeded", "Failed"].contains(pod["status"]?["phase"]?.string)
+    let isMovable =
+      owner.map { $0["kind"] != "DaemonSet" && $0["kind"] != "Node" } ?? evictsUnmanagedPods
+    return isMovable && !["Succeeded", "Failed"].contains(pod["status"]?["phase"]?.string)
   }
 }

@@ -8,8 +8,11 @@ import Linux
 extension Command {
   public static let hosts = Command(
     CommandTable(
-      program: "keelson hosts", summary: "List or remove hosts, or move volumes between them.",
-      rows: [hostsList, hostsRemove, hostsMoveClaim, hostsReport, hostsDrain, hostsUncordon],
+      program: "keelson hosts",
+      summary: "List, retire or remove hosts, or move volumes between them.",
+      rows: [
+        hostsList, hostsRetire, hostsRemove, hostsMoveClaim, hostsReport, hostsDrain, hostsUncordon,
+      ],
       defaultVerb: "list"),
     name: "hosts")
 
@@ -21,7 +24,7 @@ extension Command {
       try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
     let records = try await store.records()
     let listed = records.hostList
-    let rows = try records.allHosts(historyIn: directory).hosts.map { host in
+    let rows = try records.allHosts(with: HostMembershipHistory(in: directory)).hosts.map { host in
       let pods = plan.nodeSettings.clusterRange.subnet(host.podRangeIndex, prefixLength: 24)
       let joining = host.roles.isServer && !host.isServing ? " (joining)" : ""
       let roles =
@@ -41,6 +44,31 @@ extension Command {
     return 0
   }
 
+  private static let hostsRetire = Command(
+    "retire", summary: "Move a running host's data and pods to other hosts, and then remove it."
+  ) {
+    var flags = FlagSet.forClusterCommand("keelson hosts retire", operands: "NAME")
+    flags.declare(
+      "node", .text,
+      help: "node that gets the volumes and the images (default: the one with the most free space)")
+    flags.declare(
+      "timeout", .duration, default: "10m", help: "how long to wait for the pods to be evicted")
+    flags.declare("cancel", .boolean, help: "end an unfinished retirement, and uncordon the node")
+    flags.declareConfirmationFlag()
+    return flags
+  } runOnCluster: { values, plan, directory, loop in
+    guard values.operands.count == 1 else {
+      throw InvalidFlagError("expected the name of one host")
+    }
+    try SelectedCluster(values).requireWritable()
+    var request = RetirementRequest(values.operands[0], on: plan)
+    (request.node, request.drainTimeout) = (values.nonEmptyText("node"), values.duration("timeout"))
+    let shell = HostShell(directory, loop: loop)
+    shell.values = values
+    try await shell.run(values.boolean("cancel") ? request.cancellation : request.steps)
+    return 0
+  }
+
   private static let hostsRemove = Command(
     "remove", summary: "Remove a failed host, including its store member and Node."
   ) {
@@ -54,25 +82,9 @@ extension Command {
     guard values.operands.count == 1 else {
       throw InvalidFlagError("expected the name of one host")
     }
-    let name = values.operands[0]
-    let localHost = try plan.requireMembership().host
-    if name != localHost.name { try plan.requireControlPlane() }
-    let store = HostStore(
-      try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
-    let hosts = try await store.records().allHosts(historyIn: directory)
-    let isRunning =
-      values.boolean("force") || name == localHost.name
-      ? false : try await store.isSendingHeartbeats(name, loop: loop)
-    let host = try withCommandErrors {
-      try HostRemovalPlan.recordToRemove(
-        named: name, in: hosts, localHost: localHost, isRunning: isRunning)
-    }
-    let volumes = try await store.localVolumes(of: host)
-    try await store.remove(host)
-    printOutput("host \(name) removed")
-    printOutput(try await store.revocationNotice(for: host, in: directory))
-    HostRemovalPlan.faultToleranceWarning(removing: host, from: hosts).map { printError($0) }
-    HostRemovalPlan.volumesWarning(removing: host, volumes: volumes).map { printError($0) }
+    var removal = HostRemoval(plan)
+    removal.isForced = values.boolean("force")
+    try await directory.run(removal.remove(values.operands[0]), loop: loop)
     return 0
   }
 
@@ -83,22 +95,20 @@ extension Command {
   } runOnCluster: { _, plan, directory, loop in
     var report = FleetHostReport(host: try plan.requireMembership().host, cluster: plan.token)
     report.host.isServing = plan.membership?.isAnnounced == true
-    let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
-    // Take the lock, so that a process that the host agent is restarting is not reported as
-    // stopped.
-    let lock = try await upgrade.replacement.acquireLock()
-    let processes = try ClusterProcesses(directory: directory)
-    let table = try ClusterCommandLines(plan, directory: directory).table
-    report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
-    if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
-    report.outdated = try upgrade.outdatedProcesses().map(\.name)
+    let upgrade = HostUpgrade(plan)
+    // With the lock, a process that the host agent is restarting is not reported as stopped.
+    let host = try await directory.run(.withReplacementLock(upgrade.inspect), loop: loop)
+    report.stopped = try plan.table(in: directory).rows.map(\.name).filter {
+      host.processes[$0] == nil
+    }
+    if !host.isSupervised { report.stopped.insert(ProcessTable.supervisorName, at: 0) }
+    report.outdated = upgrade.outdatedProcesses(in: host).map(\.name)
     report.invalidCertificates = try directory.withFilesLocked {
       try LeafCertificateSpec.all(of: plan, in: directory).map(\.name).filter {
         let leaf = try PKIDirectory(cluster: directory).readLeafCertificate($0)
         return leaf.map { $0.lifetime.end <= Machine.wallTime() } ?? true
       }
     }
-    try lock.unlock()
     printOutput(report.json.text())
     return 0
   }

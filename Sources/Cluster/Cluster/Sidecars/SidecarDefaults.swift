@@ -1,10 +1,11 @@
 import Base
+import ClusterCore
 public import CommandKit
 import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The default flags of a component that the user starts beside a `keelson store up`.
+/// The default flags of a component that the user starts beside a store.
 public enum SidecarDefaults {
   /// The flags that disable the defaults, because they show that the user configures the component
   /// manually or that it needs no store.
@@ -33,9 +34,19 @@ public enum SidecarDefaults {
       return arguments
     }
     guard let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
-      let store = try? ClusterPlan.read(directory), store.isStoreOnly
+      let store = try? ClusterPlan.read(directory), store.isStoreOnly || store.membership != nil
     else { return arguments }
     let role = ClusterComponent.Role(rawValue: command.name)
+    if store.membership != nil {
+      // A controller manager or scheduler joins the election of the host's supervised replica.
+      let isAllowed =
+        role == nil ? command.name != "apiserver" && store.allowsSidecars : store.hasCAKeys
+      guard isAllowed else { return arguments }
+      guard node ?? store.hostName == store.hostName else {
+        throw CommandError(
+          "the node of this host is named \(store.hostName)", advice: "omit --node")
+      }
+    }
     let sidecars = SidecarPlan(store: store, directory: directory)
     let lock = try sidecars.lock()
     if command.name == "proxy", let node, let first = try sidecars.readPlan()?.nodes.first,
@@ -44,13 +55,15 @@ public enum SidecarDefaults {
       throw CommandError("this host's proxy belongs to the node \(first); omit --node")
     }
     let plan = try sidecars.preparePlan(node: node, needsNetwork: role == nil)
-    let rows = try ClusterCommandLines(plan, directory: directory).table.rows.filter {
+    let rows = try plan.table(in: directory).rows.filter {
       $0.arguments.dropFirst().first == command.name
     }
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
-    try writePIDFile(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
+    if role == nil || store.membership == nil {
+      try writePIDFile(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
+    }
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
     var keepsFlag = true
@@ -61,7 +74,7 @@ public enum SidecarDefaults {
         let isOverridden =
           isGiven(name) || name.hasPrefix(bytes: "audit-log-") && isGiven("audit-log-path")
         keepsFlag =
-          !isOverridden && argument != PrivilegeDropper.flag
+          !isOverridden && argument != ComponentUser.flag
           && !(role != nil && supervisedFlags.contains(name))
       }
       if keepsFlag { defaults.append(argument) }

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Linux
 import NodeAgent
@@ -15,15 +16,16 @@ struct SidecarPlan {
   let store: ClusterPlan
   let directory: ClusterDirectory
 
-  private var file: String { directory.run + "/sidecars.json" }
+  private var file: String { directory.sidecarsFile }
 
   /// Reads `sidecars.json`. Returns nil if no sidecar has started since the store did.
   func readPlan() throws -> ClusterPlan? {
-    guard store.isStoreOnly, Files.exists(file) else { return nil }
+    guard store.allowsSidecars, Files.exists(file) else { return nil }
     let advice = "run 'keelson store down', then start the store and the sidecars again"
-    return try CommandError.withContext("cannot read \(file)", advice: advice) {
+    let saved = try CommandError.withContext("cannot read \(file)", advice: advice) {
       try ClusterPlan(decoding: Files.read(file))
     }
+    return store.membership == nil ? saved : store.withSidecarNode(addresses: saved)
   }
 
   /// Waits for the lock that a sidecar holds from `preparePlan` until it has written its PID file.
@@ -32,6 +34,7 @@ struct SidecarPlan {
   /// Saves the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
   /// creates the cluster network if the host allows that.
   func preparePlan(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
+    guard store.membership == nil else { return needsNetwork ? try prepareHostNode() : store }
     let recorded = try readPlan()
     var plan = recorded ?? initialPlan
     if let node = node ?? (needsNetwork && plan.nodes.isEmpty ? ClusterPlan.nodeName(0) : nil),
@@ -46,18 +49,30 @@ struct SidecarPlan {
     // All nodes share the host's network namespace, because a sidecar stays in the namespace in
     // which it was started.
     plan.network.hostNodeCount = max(1, plan.nodes.count)
-    func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
-    if needsNetwork {
-      let networkExists = try recorded?.activeNetwork(in: directory)?.exists() == true
-      try NetworkPlanner(
-        directory: directory, options: .empty(), earlier: networkExists ? recorded : store,
-        steps: StepPrinter()
-      ).setUp(&plan, record: record)
-      HostFirewall(plan: plan, directory: directory).synchronize(steps: StepPrinter())
-    } else {
-      try record(plan)
+    let networkExists = try recorded?.activeNetwork(in: directory)?.exists() == true
+    let setup = HostSetup.prepareSidecars(
+      plan, earlier: networkExists ? recorded : store, needsNetwork: needsNetwork)
+    return try HostShell.runWithoutLoop(setup, in: directory).files.environment.includingSidecars(
+      in: store)
+  }
+
+  /// Adds the node of a host in a multi-host cluster. It has the host's name, address and pod
+  /// range.
+  private func prepareHostNode() throws -> ClusterPlan {
+    var host = try store.requireMembership().host
+    guard store.hasCAKeys else {
+      throw CommandError(
+        "this host cannot issue the certificates of a node",
+        advice:
+          "give it the role control-plane or node with 'keelson up --roles'; see 'keelson help host-changes'"
+      )
     }
-    _ = try CertificateSync(plan: plan, directory: directory).run()
+    host.roles.insert(.node)
+    var detected = store
+    detected.membership?.ipv6 = try HostPreflight.detectHostMembership(of: host, in: store).ipv6
+    let plan = store.withSidecarNode(addresses: detected)
+    try HostShell.runWithoutLoop(
+      HostSetup.prepareSidecars(plan, earlier: store, needsNetwork: true), in: directory)
     return plan
   }
 
@@ -83,41 +98,23 @@ struct SidecarPlan {
     plan.hasStaticPods = false
     plan.nodes = Array(plan.nodes.prefix(1))
     plan.apiServers = [
-      plan.apiServers.first ?? ClusterAPIServer(number: 1, port: ClusterAPIServer.defaultPort(1))
+      plan.apiServers.first ?? ClusterAPIServer.first
     ]
     plan.components = ClusterComponent.Role.allCases.map {
-      ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
+      ClusterComponent.first($0)
     }
     // The controller manager uses this estimate until a component tries to create the network.
     plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
     return plan
   }
 
-  /// Stops the node's sidecars, the API server and the pods, and removes the network.
-  ///
-  /// A controller manager or scheduler keeps running. Its PID file is kept for the store's next
-  /// start, unless `becomesCluster` is set, because a full cluster starts its own.
-  func tearDown(becomesCluster: Bool = false, steps: StepPrinter) throws {
-    let processes = try ClusterProcesses(directory: directory)
-    for name in ClusterComponent.Role.allCases.map(\.rawValue)
-    where try becomesCluster || processes.process(name) == nil {
-      try Files.removeTree(directory.pidFile(of: name))
-    }
-    guard var plan = planToTearDown() else { return try Files.removeTree(file) }
-    plan.members = []
-    if !plan.nodes.isEmpty {
-      let stop = ClusterStopper(plan: plan, directory: directory, steps: steps)
-      try stop.stopProcesses()
-      try stop.stopStore()
-    }
-    try Files.removeTree(file)
-  }
-
   /// Returns the saved plan, completed from the PID files, the node directories and the kernel,
   /// because `sidecars.json` may have been damaged or deleted. Nil if no sidecar left anything.
-  private func planToTearDown() -> ClusterPlan? {
-    guard store.isStoreOnly else { return nil }
+  func findLeftovers() -> ClusterPlan? {
     let saved = try? readPlan()
+    guard store.isStoreOnly else {
+      return Files.exists(file) ? saved ?? store.withSidecarNode(addresses: store) : nil
+    }
     var plan = saved ?? initialPlan
     let pidFiles = ((try? Files.list(directory.run)) ?? []).compactMap { $0.removingSuffix(".pid") }
     // The proxy and the DNS server are named after the first node.

@@ -1,14 +1,14 @@
-import NodeAgent
 import Base
 import ClusterCore
 import CommandKit
 import EtcdAPI
 import EventLoop
 import Linux
+import NodeAgent
 import StoreClient
 
 /// The rows of `keelson status` for sidecars: components that the user starts separately, beside a
-/// `keelson store up`.
+/// store.
 struct SidecarStatus {
   let store: ClusterPlan
   let directory: ClusterDirectory
@@ -27,7 +27,7 @@ struct SidecarStatus {
   /// Returns the sidecars that were started on this host, except those that take part in a leader
   /// election.
   func localSidecars(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
-    guard store.isStoreOnly else { return [] }
+    guard store.allowsSidecars else { return [] }
     let processes = try ClusterProcesses(directory: directory)
     var entries: [Entry] = []
     // `isHung` returns nil if the read that it depends on has failed.
@@ -45,7 +45,7 @@ struct SidecarStatus {
     }
     func isHeartbeatOverdue(_ process: ProcessStatus) -> Bool {
       // Without the store, the state is unknown at any age.
-      stored.records == nil || HostHealth.ageInSeconds(of: process) > Self.heartbeatSecondsMax
+      stored.records == nil || HostProcess(process).ageSeconds > Self.heartbeatSecondsMax
     }
 
     for role in ClusterComponent.Role.allCases {
@@ -60,7 +60,7 @@ struct SidecarStatus {
     guard let plan = try SidecarPlan(store: store, directory: directory).readPlan() else {
       return entries
     }
-    for server in plan.apiServers {
+    for server in plan.apiServers where store.isStoreOnly {
       try await addSidecarEntry(server.name, "apiserver", .apiServerDown) { _ in
         try await ReadinessProbe(plan: plan, directory: directory, loop: loop)
           .readinessRequestTimesOut(

@@ -1,3 +1,4 @@
+import AddOnBundles
 import Base
 import ClusterCore
 import CommandKit
@@ -7,6 +8,8 @@ import HTTP
 import JSON
 import Linux
 import NodeAgentCore
+import Objects
+import ReconcilerKit
 import StoreClient
 
 /// Collects a `HealthSnapshot`. It queries all hosts and members directly and concurrently, so it
@@ -25,8 +28,8 @@ struct ClusterObserver: Sendable {
     var hosts: [Host]?
     var nodes: [String: NodeHealth] = [:]
     var backups: [HostBackupStatus]?
-    var failedAddOns: [HealthSnapshot.FailedAddOn] = []
-    var outdatedAddOns: [HealthSnapshot.OutdatedAddOn] = []
+    var objects: ClusterView?
+    var addOns: [AddOnRecord] = []
   }
 
   func health() async throws -> ClusterHealth {
@@ -77,7 +80,7 @@ struct ClusterObserver: Sendable {
     snapshot.members = localOnly ? probes.map(\.health) : try await memberHealth(probes)
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
-    (snapshot.failedAddOns, snapshot.outdatedAddOns) = (stored.failedAddOns, stored.outdatedAddOns)
+    (snapshot.objects, snapshot.addOns) = (stored.objects, stored.addOns)
     snapshot.usesCNIPlugins = plan.nodeSettings.usesCNIPlugins
     snapshot.startCommand = plan.startCommand
     snapshot.failedSidecars = status.failedSidecars
@@ -139,12 +142,21 @@ struct ClusterObserver: Sendable {
       stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
         HostBackupStatus(try? JSONValue(parsing: $0.value))
       }
+      if plan.isStoreOnly {
+        stored.backups =
+          ScheduledBackup(plan: plan, directory: directory, loop: loop).localStatus.map { [$0] }
+          ?? []
+      }
       if plan.roles.contains(.controlPlane) {
-        stored.failedAddOns = (try? await HostStore(client).failedAddOns()) ?? []
-        stored.outdatedAddOns = (try? await HostStore(client).outdatedAddOns()) ?? []
+        stored.addOns = (try? await HostStore(client).addOnRecords()) ?? []
+        stored.objects = try? await DirectObjectClient(client: client).readView(
+          of: stored.addOns.flatMap(\.deployments).map(\.key),
+          below: [Kind.persistentVolume, .node].map {
+            DirectObjectClient.keyPrefix(of: $0, in: nil)
+          })
       }
       guard plan.membership != nil else { return stored }
-      let hosts = try records.allHosts(historyIn: directory).hosts.filter {
+      let hosts = try records.allHosts(with: HostMembershipHistory(in: directory)).hosts.filter {
         $0.name != plan.hostName
       }
       stored.hosts = hosts

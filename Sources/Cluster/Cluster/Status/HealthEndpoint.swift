@@ -37,9 +37,7 @@ struct HealthEndpoint: Sendable {
   /// such a host works without the endpoint.
   func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapListener? {
     do {
-      let server = BootstrapServer(
-        directory: directory, loop: loop, logger: logger, acceptsJoins: false)
-      return try BootstrapListener(server, plan: plan, loop: loop)
+      return try BootstrapListener(plan, directory: directory, loop: loop, logger: logger)
     } catch {
       logger.warn(
         "failed to open the health port; other hosts cannot check this host",

@@ -8,10 +8,6 @@ import Netlink
 import NetworkModel
 import NodeAgent
 
-extension ClusterPlan {
-  var hostName: String { membership?.host.name ?? HostBackupStatus.singleHost }
-}
-
 /// Observes the health of the local host.
 extension HostHealth {
   /// A process is crash looping if it has at least `restarts` and has run for less than `seconds`.
@@ -21,21 +17,19 @@ extension HostHealth {
   static func readStatusAndHealth(
     _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> (status: ClusterStatus, health: HostHealth) {
-    func read() async throws -> ClusterStatus {
-      try await ClusterStatus.read(plan, directory: directory, loop: loop)
-    }
-    let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     // Take the lock only if its file exists, because the file cannot be created on a full disk.
-    let status =
-      plan.membership == nil || !Files.exists(directory.replacementLock)
-      ? try await read()
-      : try await replacement.withoutConcurrentReplacement(timeout: ClusterStatus.timeout, read)
+    let shell = HostShell(directory, loop: loop)
+    if plan.membership != nil, Files.exists(directory.replacementLock) {
+      try await shell.run(.awaitReplacement(within: ClusterStatus.timeout))
+    }
+    let status = try await ClusterStatus.read(plan, directory: directory, loop: loop)
+    extendLifetime(shell)
     return (status, try HostHealth(status, plan: plan, directory: directory))
   }
 
   private init(_ status: ClusterStatus, plan: ClusterPlan, directory: ClusterDirectory) throws {
     self.init(version: ProductVersion.text, time: Machine.wallTime(), directory: directory.path)
-    uptimeSeconds = status.supervisor.map(Self.ageInSeconds)
+    uptimeSeconds = status.supervisor.map { HostProcess($0).ageSeconds }
     if status.isSupervisorHung { hungSupervisorPID = status.supervisor.map { Int64($0.pid) } }
     if let address = plan.membership?.host.address {
       var kernel = try NetlinkSocket(.route)
@@ -50,7 +44,7 @@ extension HostHealth {
     {
       registration = .removed
     }
-    let conflict = try? RestoreConflict(in: directory)
+    let conflict = try? HostFiles(in: directory).conflict
     (otherCluster, replacedBy) = (conflict?.otherClusterAddress(at: time), conflict?.replacedBy)
     unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
     isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
@@ -60,7 +54,9 @@ extension HostHealth {
     let reporters = try components.filter { $0.kind != .member }.map {
       ($0.name, try processes.process($0.name))
     }
-    for case (let name, let process?) in [(Self.supervisorName, status.supervisor)] + reporters {
+    for case (let name, let process?) in [(ProcessTable.supervisorName, status.supervisor)]
+      + reporters
+    {
       problems += ProcessProblemsFile.read(pid: process.pid).map { ComponentProblem($0, of: name) }
     }
     (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
@@ -79,14 +75,12 @@ extension HostHealth {
         }.first
       disks.append(disk)
     }
-    certificates = Self.certificates(plan, directory)
-  }
-
-  /// The seconds since the process started. The kernel counts 100 ticks per second.
-  static func ageInSeconds(of process: ProcessStatus) -> Int64 {
-    let text = (try? Files.read("/proc/uptime").text) ?? ""
-    let uptime = Int64(text.prefix(while: \.isNumber)) ?? 0
-    return max(0, uptime - Int64(clamping: process.startTicks / 100))
+    certificates = try Self.certificates(plan, directory)
+    // A failure must not hide the rest of the report.
+    setDegradations(
+      of: plan,
+      runningAsRoot: try? PrivilegeDropper.runningAsRootProblem(in: directory, ageSecondsMin: 10))
+    inventory = try? HostInventory(of: plan, in: directory)
   }
 
   private static func components(_ status: ClusterStatus, _ directory: ClusterDirectory)
@@ -97,7 +91,7 @@ extension HostHealth {
       _ probe: ProcessReadiness = .ready
     ) -> Component {
       let restarts = CrashCount(of: name, in: directory).value
-      let isNew = process.map { ageInSeconds(of: $0) < crashLoop.seconds } ?? true
+      let isNew = process.map { HostProcess($0).ageSeconds < crashLoop.seconds } ?? true
       if status.supervisor != nil, restarts >= crashLoop.restarts, isNew {
         return Component(
           name: name, kind: kind, state: .crashLooping, detail: "\(restarts) restarts")
@@ -146,7 +140,7 @@ extension HostHealth {
   }
 
   /// Reads the certificates without a lock, because a hung process may hold it.
-  private static func certificates(_ plan: ClusterPlan, _ directory: ClusterDirectory)
+  private static func certificates(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws
     -> [Certificate]
   {
     let files = PKIDirectory(cluster: directory)
@@ -159,7 +153,7 @@ extension HostHealth {
       let latest = lifetimes.filter { $0.isValid(at: now) }.max { $0.end < $1.end }
       return Certificate(name: domain.caName, isCA: true, lifetime: signer ?? latest)
     }
-    return caCertificates
+    return try caCertificates
       + LeafCertificateSpec.all(of: plan, in: directory).map { leaf in
         // During a renewal, the new key is in place before the new certificate.
         let renewed = leaf.name + TLSCredentials.pendingSuffix

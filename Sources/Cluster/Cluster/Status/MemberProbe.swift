@@ -50,13 +50,3 @@ struct MemberProbe: Sendable {
     }
   }
 }
-
-extension MemberHealth {
-  mutating func update(from status: StatusResponse) {
-    id = String(status.header?.memberID ?? 0, radix: 16)
-    isLeader = status.leader != 0 && status.leader == status.header?.memberID
-    isVoter = !status.isLearner
-    revision = status.header?.revision ?? 0
-    (sizeBytes, quotaBytes, errors) = (status.dbSize, status.dbSizeQuota, status.errors)
-  }
-}

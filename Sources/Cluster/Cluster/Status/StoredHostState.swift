@@ -95,3 +95,11 @@ extension NodeHealth {
     version = KubernetesVersion.productVersion(in: kubelet) ?? ""
   }
 }
+
+extension LeaderElections {
+  static func read(_ client: StoreClient, on host: Host? = nil) async throws(StoreError)
+    -> LeaderElections
+  {
+    LeaderElections(try await client.range(request).kvs, on: host)
+  }
+}

@@ -1,3 +1,4 @@
+import ClusterCore
 import CommandKit
 import ImageStore
 import ImageStoreCore

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 public import CommandKit
 import EventLoop
 
@@ -11,29 +12,29 @@ extension Command {
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     flags.declareSkipBackup()
-    flags.declareSupervisorPIDFile()
+    flags.declareServiceFlags()
     return flags
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
-    let start = ClusterStarter(
-      directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps,
-      skipsBackup: values.boolean("skip-backup"))
+    var start = HostStart()
+    (start.options, start.skipsBackup) = (try .forStoreUp(values), values.boolean("skip-backup"))
     let plan: ClusterPlan
     if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
       !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()
     {
       plan = cluster
-      try await awaitMembers(ofRunning: cluster, start)
+      try await directory.run(
+        awaitMembers(ofRunning: cluster, start.options, in: directory), loop: loop)
       printOutput("The store is already running as part of the cluster in \(directory.path):")
     } else {
-      plan = try await start.run()
+      plan = try await directory.run(start.steps, loop: loop, steps: steps).files.requirePlan()
       steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s:")
     }
     printOutput(
       try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
     printOutput(try storeCommandExamples(plan, directory))
-    return try writeSupervisorPIDFile(of: directory, values)
+    return try finishStart(of: directory, values)
   }
 
   /// `keelson store down`: stops what `keelson store up` started.
@@ -63,29 +64,29 @@ extension Command {
             : "to stop the whole cluster, run 'keelson down'; "
               + "to start only the store afterward, run 'keelson store up'")
     }
-    let purge =
-      purges ? try await ClusterPurge(plan, in: directory, values: values, loop: loop) : nil
-    let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
-    try stop.run()
-    try purge?.run(steps: stop.steps)
+    let shell = HostShell(directory, loop: loop)
+    shell.values = values
+    try await shell.run([
+      .when(purges, .data(.confirmPurge(plan))), HostStop(plan).steps, .when(purges, .data(.purge)),
+    ])
     return 0
   }
 }
 
 /// Waits for the members of a cluster that `keelson up` started, and changes nothing.
-private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStarter) async throws {
-  let options = start.options
+private func awaitMembers(
+  ofRunning plan: ClusterPlan, _ options: ClusterOptions, in directory: ClusterDirectory
+) throws -> HostStep {
   let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
   guard hasSameMembers, options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
   else {
     let flag = hasSameMembers ? "--quota-backend-bytes" : "--members"
     let fix = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
     throw CommandError(
-      "cannot change \(flag): the store in \(start.directory.path) is part of a running cluster",
+      "cannot change \(flag): the store in \(directory.path) is part of a running cluster",
       advice: "\(fix), or use another --dir for a separate store")
   }
-  let readiness = ClusterReadiness(plan: plan, directory: start.directory, loop: start.loop)
-  for member in plan.members { try await readiness.awaitProcess(member.name) }
+  return .forEach(plan.members) { HostReadiness(plan).awaitProcess($0.name) }
 }
 
 /// Returns example commands for the store in `directory`.

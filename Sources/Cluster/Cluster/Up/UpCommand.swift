@@ -14,7 +14,7 @@ extension Command {
   ) {
     var flags = FlagSet.forClusterCommand("keelson up")
     ClusterOptions.declare(in: &flags)
-    HostChangeOptions.declare(in: &flags)
+    HostChange.declare(in: &flags)
     flags.declare(
       "merge-kubeconfig", .boolean,
       help: "also add the cluster to $KUBECONFIG or ~/.kube/config as the current context")
@@ -36,22 +36,29 @@ extension Command {
       help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
         + "on this host; use only if the other members are permanently lost")
     flags.declareSkipBackup()
-    flags.declareServerFlag()
+    flags.declare(
+      "server", .text,
+      help: "address of a control plane host from which to get the cluster's current servers, "
+        + "for example after 'keelson restore' on that host")
     flags.declare(
       "ignore-restore", .boolean,
       help: "start with this host's own data although the cluster was restored on another host")
-    flags.declareSupervisorPIDFile()
+    flags.declareServiceFlags()
     return flags
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
     if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
-    var start = ClusterStarter(
-      directory: directory, loop: loop, options: try ClusterOptions(values), steps: steps,
-      waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
-      discardedLogPosition: values.nonEmptyText("discard-log-from"),
-      restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
-      skipsBackup: values.boolean("skip-backup"), change: try HostChangeOptions(values))
+    var start = HostStart()
+    (start.options, start.change) = (try ClusterOptions(values), try HostChange(values))
+    (start.waits, start.restarts) = (!values.boolean("no-wait"), values.boolean("restart"))
+    (start.origin, start.skipsBackup) = (
+      values.isGiven("pid-file") ? .service : .command, values.boolean("skip-backup")
+    )
+    start.discardedLogPosition = values.nonEmptyText("discard-log-from")
+    if !start.options.lists.isEmpty {
+      try start.options.lists.validate(against: ClusterPlan.read(directory))
+    }
     let userKubeconfig =
       values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
     try userKubeconfig?.requireReadable()
@@ -64,22 +71,27 @@ extension Command {
     if ingress != nil, !start.waits {
       throw InvalidFlagError("--ingress cannot be combined with --no-wait")
     }
-    if values.boolean("ignore-restore") { try directory.ignoreRestoreConflict() }
-    try await ServerReconnection(directory: directory, loop: loop).run(values, start: &start)
-    let plan = try await start.run()
-    try await ingress?.apply(in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
+    let server = values.nonEmptyText("server").map {
+      String($0.trimmingPrefix("https://").prefix { $0 != ":" })
+    }
+    let shell = HostShell(directory, loop: loop, steps: steps)
+    let plan = try await shell.run([
+      .when(values.boolean("ignore-restore"), HostReconnection.ignoreRestore),
+      server.map { HostReconnection.reconnect(to: $0, then: start) } ?? start.steps,
+    ]).files.requirePlan()
+    if let ingress { try await shell.run(ingress.apply(in: plan)) }
     if let userKubeconfig {
       let kubeconfig = try directory.withFilesLocked {
-        try Kubeconfig.makeSelfContained(plan, directory: directory)
+        try Kubeconfig.makeSelfContained(plan, directory: directory) { try Files.read($0) }
       }
       steps.printStep("kubeconfig", try userKubeconfig.merge(kubeconfig))
     }
-    guard start.waits else { return try writeSupervisorPIDFile(of: directory, values) }
+    guard start.waits else { return try finishStart(of: directory, values) }
     if values.boolean("demo") {
       try await ClusterDemo(plan: plan, directory: directory, loop: loop, steps: steps).run()
     }
     try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
-    return try writeSupervisorPIDFile(of: directory, values)
+    return try finishStart(of: directory, values)
   }
 
   private static func printSummary(
@@ -89,7 +101,7 @@ extension Command {
     let failure = usesContainers ? NodeDirectory(directory.path).containerSupportError() : nil
     // Without root, the cluster is complete although it runs only host processes.
     let isRoot = Machine.userID == 0
-    let lacksNetwork = plan.runsContainersAsRoot && plan.membership == nil && !plan.network.isOn
+    let lacksNetwork = isRoot && usesContainers && plan.membership == nil && !plan.network.isOn
     steps.printHeading(
       "Cluster \(failure == nil || !isRoot ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s"
         + (lacksNetwork ? ", without Services and DNS:" : ":"))
@@ -123,15 +135,15 @@ extension Command {
         "cannot use --purge on a host that is part of a multi-host cluster",
         advice: "run 'keelson reset' to remove this host from the cluster")
     }
-    let gracePeriod = try values.gracePeriodForPods()
-    let purge =
-      purges ? try await ClusterPurge(plan, in: directory, values: values, loop: loop) : nil
-    let stop = ClusterStopper(plan: plan, directory: directory, steps: StepPrinter())
-    try await GracefulPodShutdown(plan: plan, directory: directory, loop: loop)
-      .run(gracePeriod: purges ? .zero : gracePeriod, steps: stop.steps)
-    try stop.run()
-    try purge?.run(steps: stop.steps)
-    if purges { directory.setClusterCreatedMarker(false) }
+    let shell = HostShell(directory, loop: loop)
+    shell.values = values
+    let stopPods = try HostStop(plan).pods(values)
+    try await shell.run(
+      purges
+        ? [
+          .data(.confirmPurge(plan)), HostStop(plan).steps, .data(.purge),
+          .setClusterCreatedMarker(false),
+        ] : [stopPods, HostStop(plan).steps])
     return 0
   }
 }
@@ -141,7 +153,8 @@ extension FlagSet {
     declare("skip-backup", .boolean, help: "do not take a backup before a new version starts")
   }
 
-  mutating func declareSupervisorPIDFile() {
+  mutating func declareServiceFlags() {
+    declareForeground()
     declare(
       "pid-file", .text,
       help: "file in which to write the PID of the cluster supervisor (the process that "
@@ -149,20 +162,22 @@ extension FlagSet {
   }
 }
 
-/// Writes `--pid-file`, and returns the exit code of `up`.
-func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
+/// Writes `--pid-file`, stays in the foreground if requested, and returns the exit code of `up`.
+func finishStart(of directory: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
   guard let pid = try ClusterProcesses(directory: directory).supervisor()?.pid else {
     throw CommandError(
       "the cluster supervisor exited, so failed processes will not be restarted",
       advice: "run 'keelson up' to restart it; see \(directory.logFile(of: "supervise"))")
   }
-  guard values.isGiven("pid-file") else { return 0 }
-  SystemdUnitCgroup.adoptProcesses(clusterOf: pid)
-  let path = values.text("pid-file")
-  try CommandError.withContext("the cluster is running, but --pid-file \(path) cannot be written") {
-    try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
+  if values.isGiven("pid-file") {
+    SystemdUnitCgroup.adoptProcesses(clusterOf: pid)
+    let path = values.text("pid-file")
+    try CommandError.withContext("the cluster is running, but --pid-file \(path) cannot be written")
+    {
+      try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
+    }
   }
-  return 0
+  return try values.stayInForegroundIfRequested(for: directory)
 }
 
 /// Returns example commands that work on this host.

@@ -8,7 +8,7 @@ extension ClusterProcesses {
   /// supervisors, which keep their version through upgrades.
   func requireSupportedVersions(_ plan: ClusterPlan) throws {
     // Ignore damaged files, because `keelson up` and the node agent repair them.
-    let rows = (try? DerivedClusterFiles(directory: directory).readProcessTable().rows) ?? []
+    let rows = (try? ProcessTable(in: directory).rows) ?? []
     var processes = try running(rows.map(\.name)).map {
       ("the running process \($0.name)", $0.process)
     }

@@ -1,4 +1,5 @@
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import Linux
 
 /// The version of one running process of a cluster.
@@ -18,13 +19,9 @@ public struct ComponentVersion {
     }
     guard Files.exists(directory.processesFile) else { return [] }
     let processes = try ClusterProcesses(directory: directory)
-    let rows = try DerivedClusterFiles(directory: directory).readProcessTable().rows
-    let named =
-      try [("supervise", processes.supervisor())]
-      + rows.map { ($0.name, try processes.process($0.name)) }
-    return try named.compactMap { name, process in
-      guard let running = try ProcessCommandLine(process) else { return nil }
-      let build = KeelsonExecutable(running.program).build
+    let names = [ProcessTable.supervisorName] + (try ProcessTable(in: directory).rows.map(\.name))
+    return try processes.running(names).map { name, process in
+      let build = KeelsonExecutable(HostProcess(process).program).build
       return ComponentVersion(
         name: name, version: build.version ?? "unknown", commit: build.commit ?? "unknown")
     }

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 public import CommandKit
 
 extension Command {
@@ -14,32 +15,31 @@ extension Command {
   ) {
     .forClusterCommand("keelson upgrade plan")
   } runOnCluster: { _, plan, directory, loop in
-    let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
-    let changes = try upgrade.outdatedProcesses()
-    let rows = changes.map {
-      $0.runsOtherProgram
-        ? [
-          $0.name, KeelsonExecutable($0.commandLine.program).build.version ?? "unknown",
-          "another program",
-        ]
-        : [$0.name, ProductVersion.text, "other flags"]
+    let (upgrade, review) = (
+      HostUpgrade(plan), UpgradeReview(plan: plan, directory: directory, loop: loop)
+    )
+    let changes = upgrade.outdatedProcesses(
+      in: try await directory.run(upgrade.inspect, loop: loop))
+    let rows = changes.map { name, process in
+      process.runsOtherProgram
+        ? [name, KeelsonExecutable(process.program).build.version ?? "unknown", "another program"]
+        : [name, ProductVersion.text, "other flags"]
     }
     if !rows.isEmpty {
       printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
     }
     if !rows.isEmpty {
-      await upgrade.store.printPodSecurityExemptions()
-      await upgrade.printOpenMonitor()
+      await review.store.printPodSecurityExemptions()
+      await review.printOpenMonitor()
     }
-    try await upgrade.requireUpgradable(changes)
-    try await upgrade.requireEffectiveIngressRestrictions()
-    try await upgrade.requireRestorableBackups()
+    try await directory.run(upgrade.check, loop: loop)
+    if changes.contains(where: \.process.runsOtherProgram) { try await review.requireSafeChanges() }
     printOutput(
       rows.isEmpty
         ? upToDate
         : "Run 'keelson upgrade apply' to replace these processes with version "
           + "\(ProductVersion.text).")
-    if rows.isEmpty { await upgrade.printOutdatedAddOns() }
+    if rows.isEmpty { await review.printOutdatedAddOns() }
     return 0
   }
 
@@ -53,18 +53,25 @@ extension Command {
     flags.declare("skip-backup", .boolean, help: "do not take a backup before the upgrade")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    let upgrade = HostUpgrade(
-      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
-      skipsBackup: values.boolean("skip-backup"))
-    try await upgrade.requireEffectiveIngressRestrictions()
-    try await upgrade.requireRestorableBackups()
-    if try !upgrade.outdatedProcesses().isEmpty { await upgrade.store.printPodSecurityExemptions() }
-    let count = try await upgrade.apply()
+    var upgrade = HostUpgrade(plan)
+    (upgrade.isForced, upgrade.skipsBackup) = (
+      values.boolean("force"), values.boolean("skip-backup")
+    )
+    let (shell, review) = (
+      HostShell(directory, loop: loop), UpgradeReview(plan: plan, directory: directory, loop: loop)
+    )
+    let changes = upgrade.outdatedProcesses(in: try await shell.run(upgrade.inspect))
+    if !upgrade.isForced, changes.contains(where: \.process.runsOtherProgram) {
+      try await review.requireSafeChanges()
+    }
+    if !changes.isEmpty { await review.store.printPodSecurityExemptions() }
+    try await shell.run(upgrade.apply)
+    let count = changes.count
     printOutput(
       count == 0
-        ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(upgrade.steps.elapsed)) s."
+        ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(shell.steps.elapsed)) s."
     )
-    await upgrade.printOutdatedAddOns()
+    await review.printOutdatedAddOns()
     return 0
   }
 
@@ -75,9 +82,9 @@ extension Command {
     flags.declare("force", .boolean, help: "roll back even if a store member is down")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    let upgrade = HostUpgrade(
-      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
-    try await upgrade.rollBack()
+    var upgrade = HostUpgrade(plan)
+    upgrade.isForced = values.boolean("force")
+    try await directory.run(upgrade.rollBack, loop: loop)
     printOutput(
       "\nThe cluster supervisor was not rolled back. "
         + "Reinstall the previous version before you run 'keelson up' again.")

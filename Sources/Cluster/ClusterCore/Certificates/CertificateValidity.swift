@@ -1,3 +1,5 @@
+import JSON
+
 /// The validity periods of a cluster's new certificates.
 public struct CertificateValidity: Hashable, Sendable {
   public var leafValidity = Self.day * 365
@@ -17,5 +19,23 @@ public struct CertificateValidity: Hashable, Sendable {
         "CA validity must be at least four times the certificate validity, to allow CA rotation"
     }
     return nil
+  }
+}
+
+/// The JSON encoding for `cluster.json`, with durations in seconds.
+extension CertificateValidity {
+  init?(_ json: JSONValue) {
+    guard let leaf = json["leafSeconds"]?.int64, let authority = json["authoritySeconds"]?.int64
+    else { return nil }
+    self.init()
+    (leafValidity, caValidity) = (.seconds(leaf), .seconds(authority))
+    guard validationError == nil else { return nil }
+  }
+
+  var json: JSONValue {
+    [
+      "leafSeconds": .number(JSONNumber(leafValidity.components.seconds)),
+      "authoritySeconds": .number(JSONNumber(caValidity.components.seconds)),
+    ]
   }
 }

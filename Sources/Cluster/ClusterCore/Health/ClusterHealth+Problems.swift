@@ -42,7 +42,7 @@ extension ClusterHealth {
     let isAboutComponent = problem.subject.isEmpty
     let name = report.component == report.host.name ? "the node agent" : report.component
     let source = name + (isSingleHost ? "" : " on \(report.host.name)")
-    let isCheck = report.component == HostHealth.supervisorName && problem.kind != .other
+    let isCheck = report.component == ProcessTable.supervisorName && problem.kind != .other
     return HealthFinding(
       problem.kind.finding, host: host?.name ?? "",
       subject: isAboutComponent ? report.component : problem.subject,

@@ -45,17 +45,10 @@ public struct ClusterHealth: Sendable {
           : ($0.state == .notResponding ? "stop it, then " : "")
             + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
     }
-    // An add-on's pods need some time after the host has started.
-    let addOnFindings = snapshot.failedAddOns.filter { _ in local?.report?.uptimeSeconds ?? 0 >= 60
-    }.map {
-      HealthFinding(
-        .addOnDown, subject: $0.name, "the add-on \($0.name) does not work: \($0.reason)",
-        fix: "run '\($0.command)'")
-    }
     allFindings = HealthFinding.sortedCausesFirst(
       hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
         + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
-        + untestedNetworkFindings + snapshot.outdatedAddOns.map(\.finding))
+        + untestedNetworkFindings + dataFindings)
     // A host that was removed and is stopped knows nothing else about the cluster's state.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
       allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }

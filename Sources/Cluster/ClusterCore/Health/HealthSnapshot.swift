@@ -1,4 +1,6 @@
+public import AddOnBundles
 public import Base
+public import ReconcilerKit
 
 /// The state of a cluster as observed from one host. `ClusterHealth` evaluates it.
 public struct HealthSnapshot: Sendable {
@@ -15,38 +17,11 @@ public struct HealthSnapshot: Sendable {
   /// The components that run as separate processes next to `keelson store up`, and exited or hang.
   public var failedSidecars: [Sidecar] = []
 
-  public var failedAddOns: [FailedAddOn] = []
-  public var outdatedAddOns: [OutdatedAddOn] = []
+  /// The PersistentVolumes, Nodes and add-on Deployments, or nil if they could not be read.
+  public var objects: ClusterView?
+  public var addOns: [AddOnRecord] = []
   /// Whether CNI plugins provide the pod network, which the hosts therefore cannot test.
   public var usesCNIPlugins = false
-
-  /// An enabled add-on whose objects are from an earlier release.
-  public struct OutdatedAddOn: Sendable {
-    let name: String
-    /// The host that can update the add-on. It is empty in a single-host cluster.
-    let host: String
-
-    public init(name: String, host: String) { (self.name, self.host) = (name, host) }
-
-    public var finding: HealthFinding {
-      HealthFinding(
-        .versionsDiffer, severity: .info, subject: name,
-        "the add-on \(name) has the objects of an earlier release, so its new features do not work",
-        fix: "run 'keelson addon enable \(name)'"
-          + (host.isEmpty ? "" : " on \(host), after you have upgraded all hosts"))
-    }
-  }
-
-  public struct FailedAddOn: Sendable {
-    let name: String
-    let reason: String
-    /// The command that explains the failure.
-    let command: String
-
-    public init(name: String, reason: String, command: String) {
-      (self.name, self.reason, self.command) = (name, reason, command)
-    }
-  }
 
   /// A component that the user runs as a separate process.
   public struct Sidecar: Hashable, Sendable {

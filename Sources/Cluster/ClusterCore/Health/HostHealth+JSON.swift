@@ -20,6 +20,7 @@ extension HostHealth: JSONRecord {
     .optional("isHistoryFailing", \.isHistoryFailing), .optional("encryptsStore", \.encryptsStore),
     .optional("otherCluster", \.otherCluster), .optional("hasTestPods", \.hasTestPods),
     .optional("isOverloaded", \.isOverloaded), .optional("problems", \.problems),
+    .optional("degradations", \.degradations), .optional("inventory", \.inventory),
     .strictList("members", \.members), .strictList("components", \.components),
     .strictList("nodes", \.nodes), .strictList("disks", \.disks),
     .strictList("certificates", \.certificates),

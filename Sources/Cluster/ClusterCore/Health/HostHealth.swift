@@ -1,5 +1,6 @@
 public import Base
 import EtcdAPI
+import NodeAgentCore
 
 /// The health that a host observes locally. The host agent serves it to the other hosts.
 public struct HostHealth: Hashable, Sendable {
@@ -34,14 +35,15 @@ public struct HostHealth: Hashable, Sendable {
   public var nodes: [NodeHealth] = []
   public var disks: [Disk] = []
   public var certificates: [Certificate] = []
+  public var degradations: [Degradation] = []
+  /// Nil if the host could not list its data.
+  public var inventory: HostInventory?
 
   public init(version: String, time: WallTime, directory: String) {
     self.version = version
     self.time = time
     self.directory = directory
   }
-
-  public static let supervisorName = "supervise"
 
   public struct ComponentProblem: Hashable, Sendable {
     public let component: String
@@ -113,6 +115,33 @@ public struct HostHealth: Hashable, Sendable {
       self.isCA = isCA
       self.lifetime = lifetime
     }
+  }
+
+  /// Something that works with less protection or fewer features than it should.
+  public struct Degradation: Hashable, JSONRecord {
+    public var message = ""
+    public var fix = ""
+    /// Whether an administrator must act.
+    public var isFault = false
+
+    public static let jsonDefaults = Degradation()
+    public static let jsonMembers: Members = [
+      .required("message", \.message), .required("fix", \.fix), .required("isFault", \.isFault),
+    ]
+  }
+
+  /// `runningAsRoot` describes the components that have not dropped their privileges.
+  public mutating func setDegradations(
+    of plan: ClusterPlan, runningAsRoot: (text: String, fix: String)?
+  ) {
+    degradations = runningAsRoot.map { [Degradation(message: $0.text, fix: $0.fix)] } ?? []
+    guard !plan.network.isOn, !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers,
+      plan.network.hostNodeCount != nil
+    else { return }
+    degradations.append(
+      Degradation(
+        message: "the cluster network is missing, so Services and DNS do not work",
+        fix: "run 'keelson doctor', then 'keelson down' and 'keelson up'", isFault: true))
   }
 }
 

@@ -22,6 +22,11 @@ struct HostHealthCheck {
     guard let report = host.report else { return [findingWithoutReport] + result }
     result += membershipFindings(report) + clockFindings + report.disks.compactMap(finding(of:))
     result += certificateFindings(report) + report.components.flatMap { findings(of: $0, report) }
+    result += report.degradations.map {
+      makeFinding(
+        .componentDegraded, severity: $0.isFault ? .warning : .info, $0.message + onHost,
+        fix: $0.fix)
+    }
     if report.isHistoryFailing {
       result.append(
         makeFinding(

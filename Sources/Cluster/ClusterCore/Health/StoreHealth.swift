@@ -1,4 +1,5 @@
 import Base
+public import EtcdAPI
 
 /// The state of the store, derived from the states of its members.
 public struct StoreHealth: Sendable {
@@ -113,4 +114,19 @@ public struct StoreHealth: Sendable {
       or raise the quota on each store host: '\(startCommand) --quota-backend-bytes \(quota)'
       """
   }
+}
+
+extension MemberHealth {
+  public mutating func update(from status: StatusResponse) {
+    id = String(status.header?.memberID ?? 0, radix: 16)
+    isLeader = status.leader != 0 && status.leader == status.header?.memberID
+    isVoter = !status.isLearner
+    revision = status.header?.revision ?? 0
+    (sizeBytes, quotaBytes, errors) = (status.dbSize, status.dbSizeQuota, status.errors)
+  }
+}
+
+extension StoreHealth {
+  /// The active alarms, each with its fix.
+  public var alarmsText: String { alarms.map { "\n" + $0.text }.joined() }
 }

@@ -47,7 +47,10 @@ public struct Host: Hashable, JSONRecord {
         "the host name \"\(name.prefix(80))\" must consist of at most \(Self.nameLengthMax) "
         + "lowercase letters, digits, '-' and '.'"
     }
-    if Self.reservedNames.contains(name) || name.hasPrefix("kubernetes.") {
+    // A control plane host has other certificates with these names.
+    let isTaken =
+      roles.isSuperset(of: [.controlPlane, .node]) && ["front-proxy", "scheduler"].contains(name)
+    if isTaken || Self.reservedNames.contains(name) || name.hasPrefix("kubernetes.") {
       return "the host name \"\(name)\" is reserved"
     }
     let isUnicast = !address.isLoopback && (1..<224).contains(address.bits >> 24)

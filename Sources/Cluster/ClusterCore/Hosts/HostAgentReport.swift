@@ -15,6 +15,8 @@ public struct HostAgentReport: Hashable, JSONRecord {
   public var reason = ""
   /// The settings for which the host keeps its own value.
   public var overrides: [String] = []
+  /// The summary of what exists on the host, for the case that it is lost.
+  public var inventory = HostInventory()
 
   public enum State: String, JSONRepresentable {
     case applied, waiting, failed
@@ -30,7 +32,7 @@ public struct HostAgentReport: Hashable, JSONRecord {
     .optional("hasHostCertificates", \.hasHostCertificates), .optional("settingsID", \.settingsID),
     .required("state", \.state), .optional("reason", \.printableReason),
     .optional("overrides", \.overrides) { $0.map(printableFirstLine) },
-    .optional("authoritiesGeneration", \.caGeneration),
+    .optional("authoritiesGeneration", \.caGeneration), .optional("inventory", \.inventory),
   ]
 
   private var printableReason: String {
@@ -40,7 +42,7 @@ public struct HostAgentReport: Hashable, JSONRecord {
 
   /// Returns the start of the first line, in printable ASCII, because a node writes these strings
   /// and a terminal shows them.
-  private static func printableFirstLine(_ text: String) -> String {
+  static func printableFirstLine(_ text: String) -> String {
     let line = text.utf8.prefix { $0 != 10 }.prefix(400)
     return String(decoding: line.map { (32..<127).contains($0) ? $0 : 63 }, as: UTF8.self)
   }

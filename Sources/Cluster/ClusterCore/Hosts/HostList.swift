@@ -6,11 +6,11 @@ public struct HostList: Hashable, Sendable {
   public let hosts: [Host]
 
   /// The reason why a change to the host list is rejected, as a message for the user.
-  public struct Rejection: Error, Hashable, Sendable, CustomStringConvertible {
+  public struct Rejection: AdvisingError, Hashable {
     public let message: String
-    public var description: String { message }
+    public var advice: String { "" }
 
-    init(_ message: String) {
+    public init(_ message: String) {
       self.message = message
     }
   }

@@ -5,6 +5,8 @@ public enum LifecycleBug: String, PlantableBug {
   case joinSavesPlanFirst = "join-saves-plan-first"
   case joinReplacesSecret = "join-replaces-secret"
   case removalDeletesRecordFirst = "removal-deletes-record-first"
+  case resetIgnoresData = "reset-ignores-data"
+  case retirementSkipsCopies = "retirement-skips-copies"
   case rotationIgnoresHosts = "rotation-ignores-hosts"
   case upgradeSkipsMemberCheck = "upgrade-skips-member-check"
   case restoreRepeatsInstallation = "restore-repeats-installation"

@@ -53,8 +53,10 @@ public struct ClusterLayout: Sendable {
     case ("addons", _): return .addOnData
     case ("pki", _): return kind(inPKI: parts, name: name)
     case ("backups", _):
+      if last == ".incoming" { return .state }
       let complete = last.removingSuffix(".partial") ?? last
-      return backups.contains { $0.creationTime(of: complete) != nil } ? .backup : .foreign
+      // A host also has the backups of the hosts that were retired.
+      return backups.contains { $0.hostAndTime(of: complete) != nil } ? .backup : .foreign
     case ("logs", _): return .owned(if: name == "audit" || isProcessFile(name, [".log", ".log.1"]))
     case ("run", _): return .owned(if: isRunFile(name))
     case ("images", _): return .owned(if: Self.imageFiles.contains(name))
@@ -144,13 +146,13 @@ public struct ClusterLayout: Sendable {
   ]
   private static let runFiles: Set = [
     "backoff-reset", "backup-schedule.json", "backup-settings-changed", "backup-upload",
-    "backup.lock", "conversion.db", "firewall-rules", "firewall.lock", "host.net",
+    "backup.lock", "conversion.db", "firewall-rules", "firewall.lock", "host.net", "incoming",
     "join-token-expiry", "join.secret", "keeper.session", "network-check.lock", "pinned-ca.crt",
     "pki.lock", "processes.json", "proxy-environment", "reloaded", "replaced-servers.json",
     "replacement.lock", "reserved-space", "restore-conflict.json", "restore.db", "restore.json",
     "restore.key", "restored-volumes", "restored-volumes.lock", "root", "sidecars.json",
     "sidecars.json.lock", "status", "stopped-store", "store-created", "supervise.heartbeat",
-    "supervise.lock", "up.lock", "version",
+    "supervise.lock", "transfer", "up.lock", "version",
   ]
 }
 

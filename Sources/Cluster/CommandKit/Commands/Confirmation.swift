@@ -1,4 +1,5 @@
 public import Base
+import ClusterCore
 import Linux
 
 /// Prompts for confirmation on the terminal, and throws unless the user agrees. `operation` and

@@ -1,4 +1,5 @@
 import Base
+public import ClusterCore
 public import EventLoop
 import Linux
 

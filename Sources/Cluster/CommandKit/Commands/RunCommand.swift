@@ -1,4 +1,5 @@
 public import Base
+import ClusterCore
 import EtcdAPI
 public import EventLoop
 import Linux
@@ -40,7 +41,7 @@ public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws ->
   } catch let failure as HostOperationError {
     printError("Error: \(failure.message)")
     return 1
-  } catch let failure as CommandError {
+  } catch let failure as any AdvisingError {
     printError("Error: \(failure.message)")
     if !failure.advice.isEmpty { printError("  -> \(failure.advice)") }
     return 1

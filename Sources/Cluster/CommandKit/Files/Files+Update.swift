@@ -1,4 +1,5 @@
 public import Base
+import ClusterCore
 public import JSON
 public import Linux
 

@@ -1,4 +1,5 @@
 public import Base
+import ClusterCore
 import Cryptography
 import EventLoop
 import HTTP

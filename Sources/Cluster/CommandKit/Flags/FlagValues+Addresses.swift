@@ -1,4 +1,5 @@
 public import Base
+public import ClusterCore
 
 /// Parses address and range flags, which accept one comma-separated value for each IP family.
 extension FlagValues {
@@ -37,8 +38,4 @@ extension FlagValues {
       "--\(name): expected an IPv4 CIDR with a prefix length from 8 to \(32 - freeBitsMin), "
         + "such as 10.244.0.0/16; for dual-stack, add a comma and an IPv6 CIDR")
   }
-}
-
-extension Sequence where Element: CustomStringConvertible {
-  public var commaList: String { map(\.description).joined(separator: ",") }
 }

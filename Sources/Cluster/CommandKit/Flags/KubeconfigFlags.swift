@@ -1,4 +1,5 @@
 public import Base
+import ClusterCore
 public import EventLoop
 public import KubeClient
 import Linux

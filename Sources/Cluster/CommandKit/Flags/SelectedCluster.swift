@@ -1,5 +1,5 @@
 public import Base
-import ClusterCore
+public import ClusterCore
 public import EventLoop
 public import KubeClient
 public import KubeClientCore

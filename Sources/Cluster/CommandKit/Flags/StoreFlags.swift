@@ -1,4 +1,5 @@
 public import Base
+public import ClusterCore
 public import EventLoop
 import Linux
 public import NodeNetwork
@@ -48,9 +49,10 @@ extension FlagValues {
     let (endpoints, credentials) = try storeConnection(role: role)
     // The minimum is 100 ms, because shorter keepalive times would keep the event loop busy.
     func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
-    let options = StoreClientOptions(
+    var options = StoreClientOptions(
       keepaliveTime: clampedDuration("keepalive-time"),
       keepaliveTimeout: clampedDuration("keepalive-timeout"))
+    options.followsMembers = listValue("endpoints").isEmpty
     return try StoreClient(
       endpoints: endpoints, credentials: credentials, options: options, loop: loop)
   }

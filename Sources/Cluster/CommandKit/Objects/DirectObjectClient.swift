@@ -95,7 +95,7 @@ public struct DirectObjectClient: Sendable {
     try await list(Self.keyPrefix(of: kind, in: namespace), skipsUnreadable: skipsUnreadable)
   }
 
-  private static func keyPrefix(of kind: Kind, in namespace: String?) -> Bytes {
+  public static func keyPrefix(of kind: Kind, in namespace: String?) -> Bytes {
     namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
       ?? KeyCollection.objects(kind).prefix
   }

@@ -1,5 +1,6 @@
 import ACME
 import Base
+import ClusterCore
 public import CommandKit
 import Linux
 import NodeAgent

@@ -1,7 +1,8 @@
 public import APIServer
 import APIServerCore
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import Cryptography
 import JSON
 import Linux

@@ -1,6 +1,7 @@
 import APIServer
 public import APIServerCore
 public import Base
+public import ClusterCore
 public import CommandKit
 import Cryptography
 import Dashboard

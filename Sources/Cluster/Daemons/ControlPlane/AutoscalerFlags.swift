@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import Reconcilers
 
 /// The `--horizontal-pod-autoscaler-*` flags, named as in kube-controller-manager. `keelson up`

@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import Linux
 public import NetworkModel
 import Reconcilers
@@ -7,7 +8,7 @@ import Reconcilers
 /// The `--load-balancer-*` flags of the controller manager. `keelson up` and `keelson init` also
 /// accept them and pass them on.
 public enum BalancerFlags {
-  public static let pool = "load-balancer-pool"
+  public static let pool = ClusterPlan.addressPoolFlag
   private static let provider = "load-balancer-provider"
   private static let timeout = "load-balancer-timeout"
 

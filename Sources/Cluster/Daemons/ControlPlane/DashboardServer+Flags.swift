@@ -22,7 +22,7 @@ extension DashboardServer {
   ]
 
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
-    let directory = try values.nonEmptyText("cluster-dir").map(ClusterDirectory.init)
+    let directory = try values.nonEmptyText("cluster-dir").map { try ClusterDirectory($0) }
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
     @Sendable func schedulerConfiguration() throws -> SchedulerConfiguration {

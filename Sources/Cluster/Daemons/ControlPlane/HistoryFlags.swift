@@ -1,7 +1,8 @@
 import APIServer
 public import Base
+public import ClusterCore
 public import ClusterHistory
-public import CommandKit
+import CommandKit
 import Objects
 
 /// The API server's flags for the cluster history.

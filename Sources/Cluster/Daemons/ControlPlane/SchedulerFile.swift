@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import JSON
 import Linux
 public import Reconcilers

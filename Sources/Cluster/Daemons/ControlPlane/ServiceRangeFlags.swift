@@ -1,24 +1,26 @@
 import Base
+import ClusterCore
 import CommandKit
 import Registry
 
-/// The controller manager's `--service-cidr` flag, which enables dual-stack Services.
+/// The controller manager's `--service-cidr` flag.
 enum ServiceRangeFlags {
   static func declare(in flags: inout FlagSet) {
     flags.declare(
       "service-cidr", .text, default: "\(ServiceRanges().ipv4)",
-      help: "CIDR range of Service IPs; the IPv4 range cannot be changed; for dual-stack, "
+      help:
+        "CIDR range of Service IPs, which cannot be changed after the first start; for dual-stack, "
         + "append a comma and an IPv6 range")
   }
 
   static func ranges(_ values: FlagValues) throws(InvalidFlagError) -> ServiceRanges {
     let flagRanges = try values.ipRanges("service-cidr", freeBitsMin: 4)
     var ranges = ServiceRanges()
-    guard flagRanges.first == ranges.ipv4 else {
+    guard let first = flagRanges.first, first.family == .v4 else {
       throw InvalidFlagError(
-        "--service-cidr: the IPv4 Service range cannot be changed; use \(ranges.ipv4) or, for "
-          + "dual-stack, a value such as \(ranges.ipv4),fd00:10:96::/112")
+        "--service-cidr: the first range must be IPv4, as in \(ranges.ipv4),fd00:10:96::/112")
     }
+    ranges.ipv4 = first
     ranges.ipv6 = flagRanges.first(of: .v6)
     return ranges
   }

@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import Linux
 import NodeAgent
 public import NodeAgentCore
@@ -8,7 +9,7 @@ import NodeNetworkCore
 /// The flags of `keelson agent`, and their conversion to a configuration.
 public struct AgentFlags {
   /// The CN of the API servers' kubelet client certificate, as in kubeadm.
-  public static let apiServerName = "kube-apiserver-kubelet-client"
+  public static let apiServerName = LeafCertificateSpec.kubeletClientName
 
   public let values: FlagValues
 

@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 public import NodeNetworkCore
 
 /// The BGP flags of `proxy`, `up` and `init`. A nil value means that the flag is not given.
@@ -50,9 +51,4 @@ public struct BGPFlags {
     if let peers { settings.peers = peers }
   }
 
-  public static func arguments(for settings: BGPSettings) -> [String] {
-    guard settings.isEnabled else { return [] }
-    return ["--bgp-as", "\(settings.asNumber)"]
-      + settings.peers.flatMap { ["--bgp-peer", "\($0)"] }
-  }
 }

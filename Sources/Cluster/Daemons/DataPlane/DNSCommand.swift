@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 public import CommandKit
 import EventLoop
 import Linux

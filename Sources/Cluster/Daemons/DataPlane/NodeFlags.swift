@@ -1,5 +1,6 @@
 import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import ImageStoreCore
 import NodeAgent
 import NodeAgentCore

@@ -1,5 +1,6 @@
 public import Base
-public import CommandKit
+public import ClusterCore
+import CommandKit
 import NodeAgent
 import NodeAgentCore
 import NodeNetwork

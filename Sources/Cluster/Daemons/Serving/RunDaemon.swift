@@ -1,3 +1,4 @@
+import ClusterCore
 import CommandKit
 public import EventLoop
 public import Linux

@@ -1,12 +1,17 @@
-/// The name and address of the cluster's built-in registry, which are the same in every cluster.
+public import Base
+
+/// The name and address of the cluster's built-in registry.
 public enum ClusterRegistry {
   /// The registry host in image names. Pods resolve it like any other Service name.
   public static let name = "registry.keelson-registry.svc"
-  /// The fixed IP address of the Service, because hosts cannot resolve Service names.
-  public static let address = "10.96.0.11"
   /// The port from which nodes pull. It authenticates with a cluster certificate instead of a
   /// password.
   public static let pullPort: UInt16 = 5001
+
+  /// Returns the Service's IP address. It is fixed, because hosts cannot resolve Service names.
+  public static func address(in serviceRange: IPv4Range) -> String {
+    IPv4Address(bits: serviceRange.first.bits + 11).description
+  }
 
   /// Returns an image's name in the cluster's registry: `app:1` becomes `NAME/app:1`. Throws if the
   /// image has no tag, or names another registry, which may be where the user meant to push.

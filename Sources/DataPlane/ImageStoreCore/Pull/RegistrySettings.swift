@@ -59,11 +59,11 @@ public struct RegistrySettings: Sendable {
     }
   }
 
-  /// Sets the certificates for the cluster's registry. They are used for no other server.
+  /// Sets the address of the cluster's registry, and certificates that no other server gets.
   public mutating func trustClusterRegistry(
-    trustedFile: String?, certificateFile: String?, keyFile: String?
+    at address: String, trustedFile: String?, certificateFile: String?, keyFile: String?
   ) {
-    let authority = "\(ClusterRegistry.address):\(ClusterRegistry.pullPort)"
+    let authority = "\(address):\(ClusterRegistry.pullPort)"
     clusterRegistry = URL(web: "https://" + authority)
     servers[authority] = ServerSettings(
       tls: TLSOptions(
@@ -218,7 +218,7 @@ extension RegistrySettings {
 extension RegistrySettings {
   /// Returns the proxy for a URL, if any. The cluster's registry is always reached directly.
   public func proxy(for url: URL) throws(ImageError) -> HTTPProxy? {
-    if [ClusterRegistry.address, ClusterRegistry.name].contains(url.host) { return nil }
+    if [clusterRegistry?.host, ClusterRegistry.name].contains(url.host) { return nil }
     do { return try proxies.proxy(for: url) } catch {
       throw .settings(file: error.variable, reason: error.reason)
     }

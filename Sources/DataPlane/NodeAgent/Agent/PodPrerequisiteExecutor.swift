@@ -55,7 +55,9 @@ final class PodPrerequisiteExecutor {
     warmer = try CgroupMigrationWarmUp()
     images = try ImageService(
       directory: configuration.imageDirectory, registriesFile: configuration.registriesFile,
-      cluster: configuration.apiServers?.settings.tls?.settings,
+      cluster: configuration.apiServers?.settings.tls.map {
+        ClusterRegistryAccess(serviceRange: configuration.network.serviceRange, tls: $0.settings)
+      },
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
     images.gcPolicy = configuration.imageGCPolicy
     apiServer = APIServerClient(configuration, loop: loop, logger: logger)

@@ -1,5 +1,6 @@
 import Base
 import CommandKit
+import DeliveryCore
 import DockerCore
 import Linux
 

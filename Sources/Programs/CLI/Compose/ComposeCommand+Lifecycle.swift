@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 
 /// The Compose commands that create, scale, pause and observe containers.

@@ -3,6 +3,7 @@ import HTTP
 import JSON
 import KubeClient
 import KubeClientCore
+import NodeAgentCore
 import Objects
 import Transport
 

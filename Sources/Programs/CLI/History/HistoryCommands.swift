@@ -1,6 +1,7 @@
 import APIServerCore
 import Base
 import CLICore
+import ClusterCore
 import CommandKit
 
 extension Command {

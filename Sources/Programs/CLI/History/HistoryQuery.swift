@@ -1,5 +1,6 @@
 import APIServerCore
 import Base
+import ClusterCore
 import CommandKit
 import EventLoop
 import HTTP

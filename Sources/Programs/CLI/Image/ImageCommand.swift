@@ -1,5 +1,6 @@
 import Base
 import Cluster
+import ClusterCore
 import CommandKit
 import ImageStore
 import ImageStoreCore
@@ -17,7 +18,7 @@ extension Command {
     ImageSubcommand.makeFlags("pull", operands: "NAME...")
   } run: { flags, arguments in
     ImageSubcommand.run(flags, arguments, operandsMin: 1) { values, images, cluster in
-      let access = try ClusterPlan.read(cluster)?.registryTLSSettings(in: cluster)
+      let access = try ClusterPlan.read(cluster)?.registryAccess(in: cluster)
       let settings = try RegistrySettings.read(cluster.registriesFile, cluster: access)
       for name in try values.operands.map(ImageReference.init) {
         do {

@@ -1,5 +1,6 @@
 import Base
 import Cluster
+import ClusterCore
 import CommandKit
 import Delivery
 import EventLoop

@@ -1,6 +1,6 @@
-import ReconcilerKit
 import Base
 import CLICore
+import ClusterCore
 import CommandKit
 import EtcdAPI
 import EventLoop
@@ -8,6 +8,7 @@ import JSON
 import NetworkModel
 import NodeNetworkCore
 import Objects
+import ReconcilerKit
 import Reconcilers
 import Registry
 import StoreClient

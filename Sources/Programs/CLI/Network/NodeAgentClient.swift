@@ -1,5 +1,6 @@
 import Base
 import Cluster
+import ClusterCore
 import CommandKit
 import Cryptography
 import EventLoop
@@ -75,7 +76,7 @@ struct NodeAgentClient: Sendable {
     var files = ["client-certificate", "client-key", "certificate-authority"].map {
       values.text("kubelet-\($0)")
     }
-    if files.allSatisfy(\.isEmpty), let directory = try directory.map(ClusterDirectory.init),
+    if files.allSatisfy(\.isEmpty), let directory = try directory.map({ try ClusterDirectory($0) }),
       let plan = try ClusterPlan.read(directory)
     {
       let leaf = "agents/kube-apiserver"

@@ -1,8 +1,10 @@
 import Base
 import CLICore
 import Cluster
+import ClusterCore
 import CommandKit
 import Daemons
+import DockerCore
 import EventLoop
 import JSON
 import KubeClient

@@ -1,6 +1,7 @@
 import AddOnBundles
 import Base
 import Cluster
+import ClusterCore
 import CommandKit
 import Delivery
 import DeliveryCore

@@ -1,13 +1,16 @@
 import AddOnBundles
 import Base
+import ClusterCore
 import CommandKit
 import ControllerRuntime
 import Daemons
 import Delivery
 import DeliveryCore
 import EventLoop
+import ImageStoreCore
 import KubeClient
 import Linux
+import NodeAgentCore
 
 extension Command {
   static let pipeline = Command(
@@ -67,18 +70,25 @@ extension Command {
       "listen", .text,
       help: "listen address (IP:PORT) of the proxy that builds use to access the image registry")
     flags.declare(
+      "registry", .text,
+      default: ClusterRegistry.address(in: NetworkSettings().serviceRange) + ":443",
+      help: "address (IP:PORT) of the image registry's Service")
+    flags.declare(
       "cert-dir", .text, help: "directory that contains ca.crt, serving.crt and serving.key")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       runAddOnProcess("pipelines", values) { client, loop, logger in
         try Machine.raiseOpenFilesLimit()
-        guard let address = SocketAddress(flag: values.text("listen")) else {
+        guard let address = SocketAddress(flag: values.text("listen")),
+          let registry = SocketAddress(flag: values.text("registry"))
+        else {
           throw InvalidFlagError(
-            "--listen: expected an IP address and a port, such as 192.0.2.10:5443")
+            "--listen, --registry: expected an IP address and a port, such as 192.0.2.10:5443")
         }
         let gateway = try RegistryGateway(
-          certificates: values.text("cert-dir"), secret: AddOn.registrySecret, client: client,
+          to: registry, certificates: values.text("cert-dir"), secret: AddOn.registrySecret,
+          client: client,
           loop: loop, logger: logger)
         try gateway.listen(on: address)
         APIController(PipelineController(), client: client, logger: logger).start()

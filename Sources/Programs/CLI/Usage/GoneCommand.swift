@@ -1,5 +1,6 @@
 import Base
 import CLICore
+import ClusterCore
 import CommandKit
 import KubeClient
 import KubeClientCore

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import NodeAgentCore
 import Objects
 import ReconcilerKit
 

@@ -2,10 +2,10 @@ import Base
 import ClusterCore
 
 /// Simulates a cluster from `keelson init` through a seeded sequence of joins, removals, CA
-/// rotations, upgrades and restores, with power failures, partitions and clock jumps.
+/// rotations, upgrades and restores, with power failures, partitions, full disks and clock jumps.
 ///
-/// In one operation of each seed, the run is copied after every effect. One copy continues with a
-/// kill of the acting process, and another with a power failure of its host.
+/// The commands and the host agents are those of `ClusterCore`. In most operations, the operator's
+/// command is killed, or its host loses power, after a random one of its changes.
 public enum LifecycleSimulation {
   public struct Report: Equatable, Sendable {
     /// A hash of the effects. It is the same for every run of a seed with the same binary.
@@ -15,36 +15,35 @@ public enum LifecycleSimulation {
     public var operations = 0
     public var effects = 0
     public var faults = 0
-    /// The number of crashes that were tried, each on a copy of the simulation's state.
+    /// The number of commands that were interrupted.
     public var crashes = 0
   }
 
   public static let plantedBugs = LifecycleBug.allCases.map(\.rawValue)
 
-  private static let operationCount = 16
+  private static let operationCount = 8
   /// The number of scheduling iterations in one operation during which faults are injected.
-  private static let decisionCount = 400
+  private static let decisionCount = 150
 
   /// Runs one seed deterministically. `plantedBug` enables one of the deliberate `plantedBugs`.
   public static func run(
     seed: UInt64, plantedBug: String? = nil, log: ((String) -> Void)? = nil
   ) -> Report {
-    var (run, report) = (LifecycleRun(seed: seed), Report())
+    var run = LifecycleRun(seed: seed)
     (run.cluster.bug, run.log) = (plantedBug.flatMap(LifecycleBug.init), log)
-    let crashed = run.random.randomBelow(operationCount)
-    for index in 0..<operationCount where report.violations.isEmpty {
+    for index in 0..<operationCount where run.report.violations.isEmpty {
       let name = startOperation(index, in: &run)
       log?("== \(name): \(run.tasks)")
-      report.operations += 1
-      if let violation = runOperation(&run, crashesEverywhere: index == crashed, &report) {
-        report.violations = ["operation \(index) (\(name)): \(violation)"]
+      run.report.operations += 1
+      if let violation = runOperation(&run) {
+        run.report.violations = ["operation \(index) (\(name)): \(violation)"]
       }
       for host in run.cluster.hosts.indices where !run.expected.contains(host) {
         if !run.cluster.hosts[host].isDestroyed { run.destroyHost(host) }
       }
     }
-    report.trace = run.trace.value
-    return report
+    run.report.trace = run.trace.value
+    return run.report
   }
 
   /// Starts the operation with this index and returns its name. The first operations create a
@@ -56,58 +55,26 @@ public enum LifecycleSimulation {
     }
     let early: [LifecycleOperation] = [.join, .join, .join, .backUp]
     while true {
-      let choices = index < 5 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
+      let choices = index < 4 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
       let operation = run.random.pick(choices)
       run.start(operation)
       if !run.tasks.isEmpty || operation == .wait { return "\(operation)" }
     }
   }
 
-  private static func runOperation(
-    _ run: inout LifecycleRun, crashesEverywhere: Bool, _ report: inout Report
-  ) -> String? {
-    let faultRate: UInt64 = run.random.pick([0, 1, 3, 10])
-    var remaining = decisionCount
-    while remaining > 0 {
-      // Count down faster once the operator has finished, because only the host agents still run.
-      remaining -= run.tasks.isEmpty ? 3 : 1
-      if run.random.randomBool(Probability(faultRate, in: 100)) {
-        run.injectFault()
-        report.faults += 1
-      }
-      if run.random.oneIn(10), let host = run.randomElement(run.expected) {
+  private static func runOperation(_ run: inout LifecycleRun) -> String? {
+    let faultRate: UInt64 = run.random.pick([0, 0, 1, 3])
+    // Short commands have few changes, so low numbers are more likely.
+    run.changesUntilCrash =
+      run.random.oneIn(4) ? nil : 1 + run.random.randomBelow(run.random.pick([4, 12, 36]))
+    for _ in 0..<decisionCount where !run.tasks.isEmpty && run.cluster.violation == nil {
+      if run.random.randomBool(Probability(faultRate, in: 100)) { run.injectFault() }
+      if run.random.oneIn(20), let host = run.randomElement(run.expected) {
         run.writeUserValue(through: host)
       }
-      let command = run.random.oneIn(4) ? run.command : nil
-      guard let actor = command ?? run.randomElement(run.actors),
-        let effect = run.runUntilNextChange(actor)
-      else { continue }
-      report.effects += 1
-      if let violation = run.cluster.violation { return violation }
-      for losesPower in crashesEverywhere ? [false, true] : [] {
-        report.crashes += 1
-        guard let violation = violationAfterCrash(run, actor, losesPower: losesPower) else {
-          continue
-        }
-        let name = run.cluster.hosts[actor.host].name
-        return
-          "\(losesPower ? "power failure" : "kill") on \(name) after \(effect.step): \(violation)"
-      }
+      run.startCommand()
+      if !run.step() { run.waitForTimers() }
     }
     return run.finishAndCheckInvariants()
-  }
-
-  /// Crashes the actor in a copy of the run, and returns any violation. Only failures are logged.
-  private static func violationAfterCrash(
-    _ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool
-  ) -> String? {
-    func finishCopyOfRun(isLogged: Bool) -> String? {
-      var copy = run
-      if !isLogged { copy.log = nil }
-      for host in copy.expected { copy.writeUserValue(through: host) }
-      if losesPower { copy.powerOff(actor.host) } else { copy.kill(actor) }
-      return copy.finishAndCheckInvariants()
-    }
-    return finishCopyOfRun(isLogged: false) == nil ? nil : finishCopyOfRun(isLogged: true)
   }
 }

@@ -173,8 +173,9 @@ class EmptyHost(unittest.TestCase):
                            "--node-cidr=10.244.9.0/24": "pod range .* overlaps the node range",
                            "--cluster-cidr=10.96.0.0/12": "overlaps the service range"}.items():
             self.assertRegex(cluster.keelson("up", flag, check=False).stderr, text)
-        with cluster:
-            self.assertRegex(cluster.up().stdout, "network +none .* overlaps the host's network")
+        self.assertIn("overlaps the host's network", cluster.keelson("up", check=False).stderr)
+        with lab.Cluster("--nodes", "0", "--node-cidr=10.242.0.0/24") as moved:
+            self.assertRegex(moved.up().stdout, "network +nodes 10.242.0.0/24")
 
     def test_without_root_it_says_so_and_runs_no_image_on_the_host(self):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 
 /// The namespace and the name of a PersistentVolumeClaim, as a command's argument gives them.

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import NodeAgent
 
@@ -20,7 +21,19 @@ extension Command {
     try plan.requireControlPlane()
     try SelectedCluster(values).requireWritable()
     let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
-    let steps = StepPrinter()
+    try await ClaimTransfer.move(
+      claims, to: node, access: access, steps: StepPrinter(), isConfirmed: values.boolean("yes"))
+    return 0
+  }
+}
+
+extension ClaimTransfer {
+  /// Moves the claims that are not on the node yet, and completes an interrupted move of the
+  /// others.
+  static func move(
+    _ claims: [ClaimName], to node: String, access: StoreClientFactory, steps: StepPrinter,
+    isConfirmed: Bool
+  ) async throws {
     try await access.withStore { store in
       func makeTransfer(of claims: [ClaimName]) async throws -> ClaimTransfer {
         try await ClaimTransfer(claims, to: node, access: access, store: store, steps: steps)
@@ -30,19 +43,16 @@ extension Command {
       let staying = items.filter { $0.source == node }
       if !moving.isEmpty {
         try await makeTransfer(of: moving.map(\.claim)).moveClaims(
-          isConfirmed: values.boolean("yes"))
+          isConfirmed: isConfirmed)
       }
       try await makeTransfer(of: staying.map(\.claim)).unblockVolumeScheduling(onlyOwn: false)
       for item in staying {
         steps.printStep("volume", "\(item.claim) is on \(node), and pods can use it")
       }
     }
-    return 0
   }
-}
 
-extension ClaimTransfer {
-  fileprivate func moveClaims(isConfirmed: Bool) async throws {
+  private func moveClaims(isConfirmed: Bool) async throws {
     var existing: [ClaimName: NodeDirectory.RestoredVolume] = [:]
     for item in items {
       existing[item.claim] = try await findDataOnlyOnTargetNode(of: item)

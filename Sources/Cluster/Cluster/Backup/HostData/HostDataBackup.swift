@@ -62,9 +62,9 @@ struct HostDataBackup {
   private func openFiles(_ data: HostDataDirectory, in root: String) throws -> [SourceFile] {
     for _ in 0..<Self.attemptsMax {
       do throws(Errno) {
-        let names = try fileNames(of: data, in: root)
+        let names = try data.fileNames(in: root)
         let files = try names.map { name throws(Errno) in try SourceFile(name, in: root) }
-        guard try fileNames(of: data, in: root) == names else { continue }
+        guard try data.fileNames(in: root) == names else { continue }
         guard names.allSatisfy({ BackupFormat.isValid(path: data.entryPrefix + $0) }) else {
           throw .invalid
         }
@@ -74,23 +74,6 @@ struct HostDataBackup {
       }
     }
     throw CommandError("the files in \(root) keep changing")
-  }
-
-  /// Lists the files to copy. The history's manifest comes first, so that it does not refer to data
-  /// that is missing from the copied segments.
-  private func fileNames(of data: HostDataDirectory, in root: String) throws(Errno) -> [String] {
-    var (names, pending): ([String], [String]) = ([], try Files.list(root))
-    while let name = pending.popLast() {
-      guard !name.hasSuffix(bytes: ".new") else { continue }
-      switch try Files.status("\(root)/\(name)", followLinks: false).kind {
-      case .file: names.append(name)
-      // The subdirectories of the history belong to earlier stores.
-      case .directory where data != .history:
-        pending += try Files.list("\(root)/\(name)").map { "\(name)/\($0)" }
-      default: continue
-      }
-    }
-    return names.sorted(by: >)
   }
 
   /// Throws if copying the files would not leave enough space for the next backup of the store.
@@ -108,6 +91,23 @@ extension HostDataDirectory {
     case .history: plan.apiServers.first.map { "\(directory.history)/\($0.name)" }
     case .addOn(let name): "\(directory.addOns)/\(name)/data"
     }
+  }
+
+  /// Lists the files to copy. The history's manifest comes first, so that it does not refer to data
+  /// that is missing from the copied segments.
+  func fileNames(in root: String) throws(Errno) -> [String] {
+    var (names, pending): ([String], [String]) = ([], try Files.list(root))
+    while let name = pending.popLast() {
+      guard !name.hasSuffix(bytes: ".new") else { continue }
+      switch try Files.status("\(root)/\(name)", followLinks: false).kind {
+      case .file: names.append(name)
+      // The subdirectories of the history belong to earlier stores.
+      case .directory where self != .history:
+        pending += try Files.list("\(root)/\(name)").map { "\(name)/\($0)" }
+      default: continue
+      }
+    }
+    return names.sorted(by: >)
   }
 }
 

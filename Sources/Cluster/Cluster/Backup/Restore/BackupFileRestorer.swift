@@ -38,18 +38,6 @@ struct BackupFileRestorer {
         steps.printStep("settings", "kept \(file.path), which differs from the backup")
       }
     }
-    if let hosts = target.hosts {
-      var replaced = try PreRestoreServers(in: directory)
-      replaced.add(target.oldHosts)
-      try replaced.save(in: directory)
-      try directory.updateRestoreConflict {
-        ($0.restored, $0.replacedBy) = (Machine.wallTime(), nil)
-      }
-      try hosts.history.save(in: directory)
-      try HostMembership.saveServers(HostList(), in: directory)
-    }
-    try Files.replace(directory.clusterFile, with: target.plan.encoded)
-    steps.printStep("keys and settings", "restored to \(directory.path)")
   }
 
   /// Moves existing keys out of the way, because keys in a directory without a cluster may belong
@@ -66,15 +54,10 @@ struct BackupFileRestorer {
 }
 
 extension ClusterDirectory {
-  var restoreJournalFile: String { run + "/restore.json" }
-
-  func readRestoreJournal() throws -> RestoreJournal? {
-    RestoreJournal(try Files.readJSON(restoreJournalFile))
-  }
 
   /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
   func requireNoInterruptedRestore() throws {
     guard Files.exists(restoreJournalFile) else { return }
-    throw CommandError(.restoreUnfinished(directory: path))
+    throw LifecycleError.restoreUnfinished(directory: path)
   }
 }

@@ -8,7 +8,7 @@ import Linux
 import StoreClient
 
 /// Implements `keelson restore`: observes the host, and performs the steps of `RestorePlan`.
-struct ClusterRestore {
+final class ClusterRestore {
   let archive: BackupArchive
   let values: FlagValues
   let directory: ClusterDirectory
@@ -19,22 +19,36 @@ struct ClusterRestore {
   /// Whether the history or an add-on's data could not be restored.
   private(set) var lacksHostData = false
 
+  private var target: RestoredHostConfiguration?
+  private var store: StoreDataRestore?
+
+  init(
+    archive: BackupArchive, values: FlagValues, directory: ClusterDirectory, loop: EventLoop,
+    steps: StepPrinter
+  ) {
+    self.archive = archive
+    self.values = values
+    self.directory = directory
+    self.loop = loop
+    self.steps = steps
+  }
+
   /// Returns after the cluster is ready.
-  mutating func run() async throws -> RestoredHostConfiguration {
+  func run() async throws -> RestoredHostConfiguration {
     do { return try await restore() } catch let rejection as RestoreRejection {
       throw CommandError(
         "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }
   }
 
-  private mutating func restore() async throws -> RestoredHostConfiguration {
-    let initialStart = try makeClusterStarter(isStoreOnly: false)
-    try initialStart.runPreflightChecks()
-    let lock = try initialStart.acquireLock()
+  private func restore() async throws -> RestoredHostConfiguration {
+    let shell = HostShell(directory, loop: loop, steps: steps)
+    (shell.restore, shell.values) = (self, values)
+    try await shell.run(HostRestore.prepare)
     let existing = try existingPlan()
     var observed = RestoreObservedState(manifest: archive.manifest, now: Machine.wallTime())
     observed.existingCluster = existing?.token
-    observed.journal = try directory.readRestoreJournal()
+    observed.journal = try HostFiles(in: directory).journal
     guard existing == nil || existing?.token == archive.manifest.cluster else {
       throw RestoreRejection.otherCluster
     }
@@ -46,8 +60,8 @@ struct ClusterRestore {
       archive: archive, plan: target.plan, directory: directory, steps: steps)
     observed.isMultiHost = target.hosts != nil
     let preflight = RestorePreflight(
-      archive: archive, target: target, directory: directory, loop: loop)
-    observed.respondingHosts = try await preflight.respondingHosts(isNewHost: observed.isNewHost)
+      archive: archive, target: target, directory: directory)
+    observed.respondingHosts = preflight.respondingHosts(isNewHost: observed.isNewHost)
     observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.fileSystemSpace(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
@@ -61,55 +75,35 @@ struct ClusterRestore {
       try preflight.checkAddresses(isForced: observed.isForced)
     }
     for warning in target.warnings { printError("Warning: \(warning)") }
-    for step in planned {
-      try await perform(step, target: target, store: store, existing: existing, lock: lock)
-    }
+    (self.target, self.store) = (target, store)
+    try await shell.run(
+      HostRestore(to: target.plan, hosts: target.hosts, oldHosts: target.oldHosts).steps(
+        planned, from: archive.manifest))
     return target
   }
 
-  private mutating func perform(
-    _ step: RestoreStep, target: RestoredHostConfiguration, store: StoreDataRestore,
-    existing: ClusterPlan?,
-    lock: borrowing FileDescriptor
-  ) async throws {
-    let start = try makeClusterStarter(isStoreOnly: target.plan.isStoreOnly)
-    switch step {
-    case .confirm: try askForConfirmation()
-    case .prepareStore:
-      try store.stageMemberData(currentRevision: await currentRevision(of: existing))
-    case .stopCluster:
-      try existing.map { ClusterStopper(plan: $0, directory: directory, steps: steps) }?.run()
-    case .writeJournal(let journal):
-      try Files.update(directory.restoreJournalFile, to: Bytes(journal.json.text() + "\n"))
-    case .installFiles:
+  /// Performs the effects that read the archive.
+  func perform(_ effect: DataEffect) async throws {
+    guard let target, let store else { return }
+    let plan = target.plan
+    switch effect {
+    case .stageRestoredStore(let revision): try store.stageMemberData(currentRevision: revision)
+    case .installRestoredFiles:
       try BackupFileRestorer(archive: archive, target: target, directory: directory, steps: steps)
         .install()
+    case .installRestoredHostData:
       lacksHostData = try !HostDataRestore(
-        archive: archive, plan: target.plan, directory: directory, steps: steps
+        archive: archive, plan: plan, directory: directory, steps: steps
       ).install()
-    case .replaceStore: try store.replaceMemberData()
-    case .updateHosts:
-      try await target.hosts.map { HostListRestore(plan: target.plan, hosts: $0, starter: start) }?
-        .run()
-    case .startCluster:
-      let plan = try await start.run(holding: try lock.duplicate())
-      guard !plan.isStoreOnly else { return }
-      try await ScheduledBackup(plan: plan, directory: directory, loop: loop)
-        .continueAfterRestore(isNewHost: directory.readRestoreJournal()?.isNewHost != false)
-      await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManualBackup(archive)
-    case .removeJournal:
-      try Files.remove(directory.restoreJournalFile)
-      try Files.syncDirectory(directory.run)
+    case .installRestoredStore: try store.replaceMemberData()
+    case .resumeBackups(let isNewHost):
+      let current = try ClusterPlan.readExisting(in: directory)
+      try await ScheduledBackup(plan: current, directory: directory, loop: loop)
+        .continueAfterRestore(isNewHost: isNewHost)
+      await ClusterBackup(plan: current, directory: directory, loop: loop).recordManualBackup(
+        archive)
+    default: break
     }
-  }
-
-  private func makeClusterStarter(isStoreOnly: Bool) throws -> ClusterStarter {
-    var flags = FlagSet(command: "")
-    ClusterOptions.declareMembers(in: &flags)
-    ClusterOptions.declareQuota(in: &flags)
-    let options: ClusterOptions = isStoreOnly ? try .forStoreUp(flags.parse([])) : try .empty()
-    return ClusterStarter(
-      directory: directory, loop: loop, options: options, steps: steps, isRestoring: true)
   }
 
   private func existingPlan() throws -> ClusterPlan? {
@@ -122,21 +116,4 @@ struct ClusterRestore {
     }
   }
 
-  /// Returns the revision of this host's running member, if there is one.
-  private func currentRevision(of existing: ClusterPlan?) async -> Int64? {
-    guard let existing, !existing.members.isEmpty,
-      let client = try? StoreClientFactory(plan: existing, directory: directory, loop: loop)
-        .client(existing.members.map(\.clientURL), timeout: .seconds(1))
-    else { return nil }
-    let revision = try? await client.status().header?.revision
-    await client.close()
-    return revision
-  }
-
-  private func askForConfirmation() throws {
-    let effect =
-      "stops the pods on this host, and undoes all changes to the cluster in "
-      + "\(directory.path) since \(archive.manifest.created.rfc3339)"
-    try CommandKit.requireConfirmation("the restore", which: effect)
-  }
 }

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Linux
 

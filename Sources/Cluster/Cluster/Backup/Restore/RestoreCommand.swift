@@ -69,7 +69,7 @@ extension Command {
       return 0
     }
     let volumes = try VolumeRestore.readVolumeIndex(of: archive, ifSelectedBy: values)
-    var restore = ClusterRestore(
+    let restore = ClusterRestore(
       archive: archive, values: values, directory: directory, loop: loop, steps: steps)
     restore.requiresNode = volumes?.volumes.isEmpty == false
     let target = values.boolean("volumes-only") ? nil : try await restore.run()
@@ -98,9 +98,10 @@ extension RestoredHostConfiguration {
     let hasMoved = plan.membership?.host.address != source.membership?.host.address
     // Add-ons with a locally built image must be enabled again, because a backup contains no
     // images.
-    let outdated = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn).filter {
-      hasMoved || directory.path != archive.manifest.directory || !$0.packedPrograms.isEmpty
-    }
+    let outdated = ((try? HostEnvironment(of: plan, in: directory))?.enabledAddOns(of: plan) ?? [])
+      .map(\.files.addOn).filter {
+        hasMoved || directory.path != archive.manifest.directory || !$0.packedPrograms.isEmpty
+      }
     if !outdated.isEmpty {
       lines.append("To update the add-ons for this host:")
       lines += outdated.map { "  keelson addon enable \($0.name)" }

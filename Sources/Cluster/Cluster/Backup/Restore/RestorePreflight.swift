@@ -12,7 +12,6 @@ struct RestorePreflight {
   let archive: BackupArchive
   let target: RestoredHostConfiguration
   let directory: ClusterDirectory
-  let loop: EventLoop
 
   private static let probedAddressesMax = 1024
 
@@ -74,33 +73,21 @@ struct RestorePreflight {
   }
 
   /// Returns the servers that the restore replaces and that still accept TCP connections.
-  func respondingHosts(isNewHost: Bool) async throws -> [String] {
+  func respondingHosts(isNewHost: Bool) -> [String] {
     var responding: Set<String> = []
     for host in target.oldHosts where host.address != target.hosts?.localHost.address {
       let port: UInt16? =
         host.roles.contains(.store)
         ? ClusterPlan.Member(of: host).peerPort
         : isNewHost && host.roles.isServer ? HostMembership.apiPort : nil
-      if let port, try await acceptsConnections(host.address, port: port) {
+      // The time is long enough for one retransmission of the first packet.
+      if let port,
+        (try? Socket.connect(to: host.address, port: port, within: .milliseconds(1500))) != nil
+      {
         responding.insert("\(host.name) (\(host.address))")
       }
     }
     return responding.sorted()
   }
 
-  private func acceptsConnections(_ address: IPv4Address, port: UInt16) async throws -> Bool {
-    // Long enough for one retransmission of the first packet.
-    let deadline = Machine.now() + .milliseconds(1500)
-    do {
-      let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: port))
-      while Machine.now() < deadline {
-        try await loop.sleep(for: .milliseconds(20))
-        try socket.throwPendingError()
-        if (try? socket.peerAddress()) != nil { return true }
-      }
-      return false
-    } catch is Errno {
-      return false
-    }
-  }
 }

@@ -124,10 +124,8 @@ struct RestoredHostConfiguration {
       let hostFlags = ["name", "address"].filter(values.isGiven).map {
         "--\($0)=\(values.text($0))"
       }
-      var host = try HostPreflight.makeHost(
+      return try HostPreflight.makeHost(
         try flags.parse(hostFlags), towards: nil, defaultName: defaultName)
-      host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
-      return host
     }
     guard !values.isGiven("name") || values.text("name") == previous.name else {
       throw InvalidFlagError("--name: this host is already in the cluster as \(previous.name)")

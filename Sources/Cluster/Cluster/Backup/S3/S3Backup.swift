@@ -2,6 +2,7 @@ import Base
 import ClusterCore
 import CommandKit
 import Cryptography
+import HTTP
 import Linux
 
 /// The backup at an `s3://` URL, for `keelson backup` and `keelson restore`.

@@ -55,11 +55,6 @@ struct BackupDirectory {
   }
 }
 
-extension ClusterDirectory {
-  /// The default directory for automatic backups.
-  var backups: String { path + "/backups" }
-}
-
 extension ClusterPlan {
   func backupSeries(_ kind: BackupSeries.Kind) -> BackupSeries {
     backupSeries(kind, host: hostName)

@@ -42,18 +42,19 @@ extension Command {
     BackupSettingsFlags.declare(in: &flags)
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    try plan.requireControlPlane()
+    try plan.requireCAKeys()
     let access = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     var stored = try await StoredBackupSettings(from: access)
     let old = stored.settings
     let flags = BackupSettingsFlags(values: values, directory: directory)
     try flags.apply(to: &stored.settings)
+    if stored.settings.includesVolumes, !old.includesVolumes { try plan.requireControlPlane() }
     if flags.changesStorage, stored.settings.leavesCluster, stored.settings.usesBackupKey {
       try await BackupKey(access).requireExported()
     }
     if stored.settings != old {
       try await stored.save(to: access)
-      try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
+      try Files.replace(directory.backupTriggerFile, with: Bytes())
     }
     printOutput(
       try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
@@ -66,7 +67,7 @@ extension Command {
   ) {
     .forClusterCommand("keelson backups run")
   } runOnCluster: { _, plan, directory, loop in
-    try plan.requireControlPlane()
+    try plan.requireCAKeys()
     let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
     if let success = try await backup.run(isForced: true) {
       printOutput(
@@ -99,7 +100,7 @@ extension Command {
     }
     let directory = try ClusterDirectory(clusterPath(values))
     let plan = try ClusterPlan.readExisting(in: directory)
-    if !plan.hasCAKeys { try plan.requireControlPlane() }
+    try plan.requireCAKeys()
     guard try path == "-" || !resolvedDirectory(path).hasPrefix(bytes: directory.path + "/") else {
       throw InvalidFlagError(
         "\(path): must be outside \(directory.path), which already has the key")
@@ -115,7 +116,7 @@ extension Command {
       }
       try Files.update(try absolutePath(path), to: keys)
     }
-    try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
+    try Files.replace(directory.backupTriggerFile, with: Bytes())
     printError(
       "Keep \(path == "-" ? "this key" : path) outside the cluster. To restore a backup on another "
         + "host, pass it to --passphrase-file.")

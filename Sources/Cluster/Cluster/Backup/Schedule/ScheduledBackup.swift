@@ -81,6 +81,11 @@ struct ScheduledBackup {
       HostBackupStatus(host: plan.hostName, interval: interval, since: Machine.wallTime()))
   }
 
+  /// The status of a host that does not write it to the store. Nil before its first backup.
+  var localStatus: HostBackupStatus? {
+    Files.exists(stateFile) ? savedSchedule().backupStatus : nil
+  }
+
   private func attemptBackup(
     _ schedule: inout BackupSchedule, _ lastRun: inout VolumeBackupRunStore, isForced: Bool
   ) async throws -> HostBackupStatus.Success? {
@@ -219,6 +224,8 @@ struct ScheduledBackup {
 
   /// Writes the backup status to the store if it differs. After a failure, the next check retries.
   private func writeStatusToStore(_ record: HostBackupStatus) async {
+    // A standalone store must contain only the user's keys.
+    guard !plan.isStoreOnly else { return }
     let (key, value) = (Bytes(HostBackupStatus.key(of: record.host)), Bytes(record.json.text()))
     do {
       try await access.withStore { store in

@@ -51,8 +51,12 @@ final class TestRestoreServers {
     let store = StoreDataRestore(archive: archive, plan: plan, directory: directory, steps: steps)
     try store.stageMemberData(currentRevision: nil)
     try store.replaceMemberData()
-    _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
-    let table = try DerivedClusterFiles(directory: directory).writeAll(program: "/proc/self/exe")
+    try await directory.run(
+      [
+        .file(.readAll), HostCertificates(plan).renew(),
+        HostProcesses.writeFiles(program: "/proc/self/exe"),
+      ], loop: loop)
+    let table = try ProcessTable(in: directory)
     for row in plan.members.compactMap({ table[$0.name] }) {
       try await StoreClientFactory(plan: plan, directory: directory, loop: loop).withStore {
         member in

@@ -27,18 +27,19 @@ extension Command {
     let plan = try ClusterPlan.readExisting(in: directory)
     var port: BootstrapListener?
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
-      port = try BootstrapListener(
-        BootstrapServer(directory: directory, loop: loop, logger: logger), plan: plan, loop: loop)
+      port = try BootstrapListener(plan, directory: directory, loop: loop, logger: logger)
     } else {
       port = HealthEndpoint(directory: directory, loop: loop).listen(plan, logger: logger)
     }
-    let agent = HostAgent(
-      directory: directory, loop: loop, logger: logger,
-      updatePeers: try VirtualIPElector.start(plan, directory: directory, logger: logger))
-    Task(executorPreference: loop) { await agent.run() }
+    let updatePeers = try VirtualIPElector.start(plan, directory: directory, logger: logger)
+    let jobs = try HostJobRunner(HostAgentJobs.all, in: directory, loop: loop) {
+      let shell = HostShell(directory, loop: loop)
+      (shell.logger, shell.updateElectionPeers) = (logger, updatePeers)
+      return shell
+    }
     logger.info("host agent started", ["roles": plan.roles])
     loop.run()
     signals.close()
-    extendLifetime(port)
+    extendLifetime((port, jobs))
   }
 }

@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
+import Cryptography
 import Linux
 import Netlink
 import NodeAgent
@@ -14,27 +15,19 @@ struct HostPreflight {
   let plan: ClusterPlan
   let directory: ClusterDirectory
 
-  /// Builds the host from `--name`, `--address` and `--roles`. The default address is the source
+  /// Builds a new host from `--name`, `--address` and `--roles`. The default address is the source
   /// address of the route to `peer`, or of the default route.
   static func makeHost(_ values: FlagValues, towards peer: IPv4Address?, defaultName: String? = nil)
     throws -> Host
   {
     var kernel = try NetlinkSocket(.route)
-    let flagAddress = try values.address("address")
-    guard
-      let address = flagAddress ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
-        ?? kernel.defaultSourceAddress()
-    else {
-      throw CommandError(
-        "cannot detect this host's address: there is no default route", advice: "specify --address")
-    }
-    let name =
-      values.isGiven("name")
-      ? values.text("name") : try defaultName ?? Machine.hostName().lowercased()
-    let host = Host(name: name, address: address, roles: try values.roles())
-    if let validationError = host.validationError {
-      throw CommandError(validationError, advice: "use a different --name or --address")
-    }
+    let address =
+      try values.address("address") ?? peer.map { kernel.route(to: .v4($0))?.source?.ipv4 }
+      ?? kernel.defaultSourceAddress()
+    var host = try Host(
+      validating: try values.hostName(default: defaultName), address: address,
+      roles: try values.roles())
+    host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
     return host
   }
 
@@ -117,7 +110,8 @@ struct HostPreflight {
       problems.append(
         CommandError(
           validationError,
-          advice: "remove that network, or run 'keelson \(command)' with a different --cluster-cidr"
+          advice:
+            "remove that network, or run 'keelson \(command)' with a different --cluster-cidr or --service-cidr"
         ))
     }
     return problems
@@ -199,6 +193,10 @@ extension FlagSet {
 }
 
 extension FlagValues {
+  func hostName(default name: String? = nil) throws -> String {
+    isGiven("name") ? text("name") : try name ?? Machine.hostName().lowercased()
+  }
+
   func roles() throws(InvalidFlagError) -> HostRoles {
     guard let roles = HostRoles(text("roles")) else {
       throw InvalidFlagError("--roles: " + HostRoles.invalidValueMessage)

@@ -43,9 +43,8 @@ extension Command {
     guard [["worker"], ["manager"]].contains(values.operands) else {
       throw InvalidFlagError("expected worker or manager")
     }
-    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-    let line = try await tokens.createJoinCommand(
-      roles: values.operands == ["worker"] ? .node : .all)
+    let create = JoinTokens.create(in: plan, roles: values.operands == ["worker"] ? .node : .all)
+    let line = try await directory.run(create, loop: loop).contents?.text ?? ""
     printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
     return 0
   }
@@ -57,6 +56,7 @@ extension Command {
     flags.declare(
       "force", letter: "f", .boolean,
       help: "leave even if the cluster is unreachable, or would stop working without this host")
+    flags.declareConfirmationFlag()
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { _ in reset.run(arguments) }

@@ -2,8 +2,10 @@ import Base
 import ClusterCore
 public import CommandKit
 import Cryptography
+import EtcdAPI
 import EventLoop
 import Linux
+import StoreClient
 
 extension Command {
   public static let token = Command(
@@ -35,18 +37,21 @@ extension Command {
     guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
       throw InvalidFlagError("--ttl: must be between 1s and 8760h")
     }
-    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
     let name = values.nonEmptyText("replace")
     var roles = try values.roles()
     if let name {
-      let hosts = try await tokens.makeHostStore().records().allHosts(historyIn: directory)
+      let hosts = try await plan.tokenStore(in: directory, loop: loop).records().allHosts(
+        with: HostMembershipHistory(in: directory))
       if let host = hosts[name] {
         if !values.isGiven("roles") { roles = host.roles }
       } else {
         printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
       }
     }
-    printOutput(try await tokens.createJoinCommand(roles: roles, ttl: time, replacing: name))
+    printOutput(
+      try await directory.run(
+        JoinTokens.create(in: plan, roles: roles, ttl: time, replacing: name), loop: loop
+      ).contents?.text ?? "")
     return 0
   }
 
@@ -55,8 +60,10 @@ extension Command {
   ) {
     .forClusterCommand("keelson token list")
   } runOnCluster: { _, plan, directory, loop in
-    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-    let grants = try await tokens.makeHostStore().joinTokenRecords()
+    let grants = JoinTokens.records(
+      in: try await plan.tokenStore(in: directory, loop: loop).client.range(
+        RangeRequest(prefix: Bytes(JoinTokens.prefix))
+      ).kvs)
     let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
       .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
     printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
@@ -71,9 +78,12 @@ extension Command {
     guard !values.operands.isEmpty else {
       throw InvalidFlagError("expected one or more token IDs; run 'keelson token list' to see them")
     }
-    let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
+    let store = try plan.tokenStore(in: directory, loop: loop)
     for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
-      guard try await store.removeJoinTokenRecord(id: id) else {
+      guard
+        try await store.client.deleteRange(DeleteRangeRequest(key: Bytes(JoinTokens.prefix + id)))
+          .deleted > 0
+      else {
         throw CommandError(
           "join token \"\(id)\" not found",
           advice: "run 'keelson token list' to see the token IDs")
@@ -84,44 +94,12 @@ extension Command {
   }
 }
 
-/// Creates and manages the cluster's join tokens on a control plane host.
-struct JoinTokenIssuer {
-  let plan: ClusterPlan
-  let directory: ClusterDirectory
-  let loop: EventLoop
-
-  func makeHostStore() throws -> HostStore {
-    _ = try plan.requireMembership()
-    try plan.requireControlPlane()
-    return HostStore(try StoreClientFactory(plan: plan, directory: directory, loop: loop).client())
-  }
-
-  /// Creates a token, and returns the `keelson join` command that uses it.
-  func createJoinCommand(
-    roles: HostRoles, ttl requestedTTL: Duration? = nil, replacing name: String? = nil
-  )
-    async throws -> String
-  {
-    let time = requestedTTL ?? .seconds((roles.isServer ? 2 : 24) * 3600)
-    let (store, membership) = (try makeHostStore(), try plan.requireMembership())
-    let ca = try Certificate(pem: try Files.read(plan.caBundlePath(.storeNodes, in: directory)))
-    let token = JoinToken(
-      random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: ca.fingerprint)
-    let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
-    try await store.runAndClose {
-      var grant = JoinTokenRecord(digest: token.secretDigest, roles: roles, expiry: end)
-      if let name {
-        grant.replaced = .init(
-          name: name, uid: try await store.records().allHosts(historyIn: directory)[name]?.uid)
-      }
-      try await store.addJoinTokenRecord(grant, id: token.id, seconds: time.components.seconds + 1)
-      try await JoinTokenExpiryFile(directory).update(from: store)
-    }
-    // The token may be used before the cluster supervisor has opened the port.
-    HostFirewall(plan: plan, directory: directory).synchronize(steps: nil)
-    let flag = roles == .node ? "" : " --roles \(roles == .all ? "all" : roles.description)"
-    return "keelson join \(membership.host.address) \(token)" + flag
-      + (name.map { " --name \($0.shellWord)" } ?? "")
+extension ClusterPlan {
+  /// Returns the store of a control plane host in a multi-host cluster, which manages the tokens.
+  fileprivate func tokenStore(in directory: ClusterDirectory, loop: EventLoop) throws -> HostStore {
+    _ = try requireMembership()
+    try requireControlPlane()
+    return HostStore(try StoreClientFactory(plan: self, directory: directory, loop: loop).client())
   }
 }
 

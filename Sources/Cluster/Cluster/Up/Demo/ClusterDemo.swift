@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import EventLoop
 import ImageStore
@@ -39,7 +40,7 @@ struct ClusterDemo {
       desired == .containers && NodeDirectory(directory.path).containerSupportError() != nil
     runtime = cannotRunContainers ? .process : desired
     // The default Pod Security level of a cluster that root runs forbids host processes elsewhere.
-    namespace = cannotRunContainers && plan.runsContainersAsRoot ? "kube-system" : "default"
+    namespace = cannotRunContainers && Machine.userID == 0 ? "kube-system" : "default"
   }
 
   func run() async throws {
@@ -209,7 +210,7 @@ struct ClusterDemo {
       let elections = try await LeaderElections.read(access.client)
       for component in schedulers {
         guard let process = try processes.process(component.name) else { continue }
-        if elections.reconcilersLedBy(component, process).contains("scheduler") {
+        if elections.reconcilersLedBy(component, HostProcess(process)).contains("scheduler") {
           return (component.name, process)
         }
       }

@@ -1,4 +1,5 @@
 public import Base
+import Objects
 
 /// A request to S3, signed with AWS Signature Version 4.
 public struct S3Request: Sendable {

@@ -68,7 +68,7 @@ public struct BackupSeries: Hashable, Sendable {
   }
 
   /// Returns nil unless the file is an automatic backup of this cluster.
-  func hostAndTime(of name: String) -> (host: String, time: WallTime)? {
+  public func hostAndTime(of name: String) -> (host: String, time: WallTime)? {
     for kind in Kind.allCases {
       guard let stem = name.removingPrefix(kind.rawValue + "-")?.split(atLast: "-")?.before,
         let host = String(stem).removingSuffix("-" + clusterID),

@@ -1,7 +1,7 @@
 public import Base
 
 /// The reason why a host's address or roles cannot change, or why the host cannot start.
-public enum HostChangeError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum HostChangeError: AdvisingError, Hashable {
   case addressLost(IPv4Address, usable: [IPv4Address])
   case notLocal(IPv4Address, usable: [IPv4Address])
   case addressInUse(IPv4Address, by: String)
@@ -19,8 +19,6 @@ public enum HostChangeError: Error, Hashable, Sendable, CustomStringConvertible 
   case notRegistered(String)
   case podsRunning(node: String, [String])
   case volumesInUse([String])
-
-  public var description: String { "\(message); \(advice)" }
 
   public var message: String {
     switch self {

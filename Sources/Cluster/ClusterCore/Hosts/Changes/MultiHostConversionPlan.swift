@@ -1,3 +1,5 @@
+import Objects
+
 /// The steps by which `keelson init --convert` makes a single-host cluster the first host of a
 /// multi-host cluster. The old cluster can start again until `savePlan`, and the new one after it.
 public enum MultiHostConversionPlan {
@@ -20,7 +22,7 @@ public enum MultiHostConversionPlan {
 
   public enum Step: Hashable, Sendable {
     case stopAllButStore
-    /// Takes a snapshot, stops the members, and builds the new member's data beside theirs.
+    /// Builds the new member's data beside that of the old members, and stops them.
     case copyStore
     /// Encrypts the CA private keys for other control plane hosts.
     case createSharedCAs
@@ -30,7 +32,7 @@ public enum MultiHostConversionPlan {
     case deleteOldMembers
   }
 
-  public enum Failure: Error, Hashable, Sendable {
+  public enum Failure: AdvisingError, Hashable {
     case noNode
     case notRunning
     case otherName(String)
@@ -39,7 +41,9 @@ public enum MultiHostConversionPlan {
     case podsRunning(node: String, [String])
     case volumesInUse(node: String, [String])
 
-    public var message: String {
+    public var message: String { "cannot convert the cluster: " + reason }
+
+    private var reason: String {
       switch self {
       case .noNode: "it has no node"
       case .notRunning: "it is not running"
@@ -83,5 +87,57 @@ public enum MultiHostConversionPlan {
       .stopAllButStore, .copyStore, .createSharedCAs, .savePlan, .start, .deleteNodes(others),
       .deleteOldMembers,
     ]
+  }
+}
+
+extension HostSetup {
+  /// Converts the running single-host cluster `old`. `plan` is its first host's new plan, and
+  /// `fixedFlags` are the given flags that would change a setting on which data depends.
+  public static func convert(_ old: ClusterPlan, to plan: ClusterPlan, fixedFlags: [String])
+    -> HostStep
+  {
+    let observe = HostStep.process(.read([])).then {
+      .when($0.isSupervised, .withStore(of: old, .store(.listObjects([.pod, .persistentVolume]))))
+    }
+    let conversion = observe.then { host in
+      var observed = MultiHostConversionPlan.ObservedState(
+        host: try plan.requireMembership().host, nodes: old.nodes)
+      (observed.fixedFlags, observed.isRunning) = (fixedFlags, host.isSupervised)
+      for node in old.nodes.dropFirst() {
+        observed.pods[node] = host.store.objects.evictablePods(onNode: node).map(\.namespacedName)
+        observed.claims[node] = host.store.objects.claims(onNode: node)
+      }
+      let steps = try MultiHostConversionPlan.steps(observed)
+      return [
+        .network(.checkSupport(plan)), preflight(plan, changing: old),
+        .forEach(steps) { perform($0, from: old, to: plan, host) },
+        HostChange.adviseOnAddOns(of: plan),
+      ]
+    }
+    return [HostStart().prepare, conversion]
+  }
+
+  private static func perform(
+    _ step: MultiHostConversionPlan.Step, from old: ClusterPlan, to plan: ClusterPlan,
+    _ host: HostState
+  ) -> HostStep {
+    switch step {
+    case .stopAllButStore: return HostStop(old).allButStore
+    case .copyStore: return [.data(.copyStore(to: plan, from: old)), HostStop(old).store]
+    case .createSharedCAs: return .keys(.createCAs(plan))
+    case .savePlan:
+      let manifests = host.table(of: old).rows.filter(\.isPod).map {
+        HostProcesses(old).manifestPath(of: $0, in: host.directory)
+      }
+      return [.file(.remove(manifests)), .save(plan)]
+    case .start: return HostStart().lockedSteps
+    // The Nodes' directories are kept, because they may contain released volumes.
+    case .deleteNodes(let names):
+      return .withStore(
+        of: plan,
+        .forEach(names) { [.commit([.deleteNode(name: $0)]), .report("node \($0)", "removed")] })
+    case .deleteOldMembers:
+      return .file(.remove(old.members.map { host.directory.dataPath(of: $0.name) }))
+    }
   }
 }

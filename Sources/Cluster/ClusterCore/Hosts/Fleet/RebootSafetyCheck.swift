@@ -10,7 +10,7 @@ public struct RebootSafetyCheck {
     .backupFailed, .backupTooOld, .backupIncomplete, .backupNotEncrypted, .backupsPaused,
     .rehearsalFailed, .servedCertificateInvalid, .servedCertificateExpiring,
     .certificateOrderFailed, .notificationsFailing, .volumeFull, .componentProblem, .versionsDiffer,
-    .backendUnreachable,
+    .backendUnreachable, .claimWithoutHost, .dataWithoutClaim, .componentDegraded, .singleCAHolder,
   ]
 
   public init(status: JSONValue) {

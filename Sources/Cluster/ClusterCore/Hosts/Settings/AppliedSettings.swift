@@ -12,10 +12,8 @@ public struct AppliedSettings: Hashable, JSONRecord {
 
   public enum Step: Hashable, Sendable {
     case record(AppliedSettings)
-    /// Writes these values to the host's settings and files.
+    /// Writes these values to the host's settings and files, and restarts their components.
     case write([String: String])
-    /// Restarts the components with outdated flags or files one at a time, and waits for them.
-    case restartComponents
   }
 
   public init() {}
@@ -30,7 +28,7 @@ public struct AppliedSettings: Hashable, JSONRecord {
     var pending = self
     pending.isInProgress = true
     for (key, value) in changes { pending.inherited[key] = [local[key] ?? "", value] }
-    return [.record(pending), .write(changes), .restartComponents, .record(done)]
+    return [.record(pending), .write(changes), .record(done)]
   }
 
   /// Returns true if the host has nothing to do for the settings with that id.

@@ -1,4 +1,5 @@
-import Base
+public import Base
+import JSON
 
 /// The settings that `keelson settings` has changed for all hosts.
 ///
@@ -53,4 +54,24 @@ public struct ClusterSettings: Hashable, JSONRecord {
     .required("id", \.id), .required("values", \.values), .required("originals", \.originals),
     .required("files", \.files),
   ]
+}
+
+/// The cluster settings as stored in the store. They contain registry credentials, so they are
+/// encrypted with the key that only control plane hosts have.
+public struct EncryptedClusterSettings: Hashable, Sendable {
+  public let id: String
+  public let sealed: Bytes
+
+  public init(id: String, sealed: Bytes) {
+    self.id = id
+    self.sealed = sealed
+  }
+
+  init?(_ json: JSONValue?) {
+    guard let id = json?["id"]?.string, let sealed = json?["sealed"]?.string.flatMap(Base64.decode)
+    else { return nil }
+    self.init(id: id, sealed: sealed)
+  }
+
+  var json: JSONValue { ["id": .string(id), "sealed": .string(Base64.encode(sealed))] }
 }

@@ -1,0 +1,203 @@
+import AddOnBundles
+import Base
+import JSON
+import Objects
+
+/// The steps of `keelson reset` and `keelson hosts remove`.
+public struct HostRemoval: Sendable {
+  public let plan: ClusterPlan
+  public var isForced = false
+
+  public init(_ plan: ClusterPlan) {
+    self.plan = plan
+  }
+
+  // MARK: - Another host
+
+  /// Removes a host that is down.
+  public func remove(_ name: String) -> HostStep {
+    let remove = HostStep.store(.readRecords).then { host in
+      let (hosts, localHost, reports) = (
+        host.allHosts, try plan.requireMembership().host, host.records.reports
+      )
+      host.isAlive = false
+      return HostStep.when(!isForced && name != localHost.name, .checkHeartbeats(of: name)).then {
+        host in
+        let record = try HostRemovalPlan.recordToRemove(
+          named: name, in: hosts, localHost: localHost, isRunning: host.isAlive)
+        return HostStep.store(.listObjects([.persistentVolume, .persistentVolumeClaim])).then {
+          host in
+          let data = UniqueData(
+            claims: host.store.objects.claims(onNode: name),
+            inventory: reports[record.uid]?.inventory ?? HostInventory(),
+            others: hosts.hosts.filter { $0.name != name }.compactMap { reports[$0.uid]?.inventory }
+          )
+          return [
+            Self.remove(record, from: hosts),
+            data.removalWarning(for: name).map { .warn($0) } ?? [],
+          ]
+        }
+      }
+    }
+    let check = HostStep.file(.readAll).check { _ in
+      if name != (try plan.requireMembership().host.name) { try plan.requireControlPlane() }
+    }
+    return [check, .withStore(of: plan, remove)]
+  }
+
+  /// Removes a host, and describes the access that it has lost and the access that it retains.
+  public static func remove(_ record: Host, from hosts: HostList) -> HostStep {
+    let notice = HostStep.store(.readRecords).then { host in
+      var lines = [
+        "host \(record.name) removed",
+        "Its certificates are revoked, and its open connections are closed.",
+      ]
+      let servers = host.allHosts.serversWithoutHostCertificates(host.records.reports).map(\.name)
+      if record.roles.isServer, !servers.isEmpty {
+        lines.append(
+          "Warning: store and control plane certificates without a host uid stay valid until these "
+            + "hosts have renewed theirs: \(servers.commaSeparated).")
+      }
+      if record.roles.contains(.controlPlane) {
+        lines += [
+          "The administrator's kubeconfig from \(record.name) is not revoked, because users may have copies of it.",
+          "\(record.name) has the CA private keys, so an attacker who controls it can issue new "
+            + "certificates. Only a CA rotation protects against that, and only if the host is "
+            + "disconnected from the network first. See 'keelson help host-changes'.",
+        ]
+      }
+      return .output(lines.map { $0 + "\n" }.joined())
+    }
+    // A host that has removed itself can no longer read the store.
+    return [
+      removeIfStillAllowed(record),
+      notice.recovering { _ in .output("host \(record.name) removed\n") },
+      warnAboutFaultTolerance(without: record, in: hosts),
+    ]
+  }
+
+  /// Checks the host list again, because it may have changed while the command was waiting.
+  private static func removeIfStillAllowed(_ record: Host) -> HostStep {
+    HostStep.store(.readRecords).then { host in
+      guard let stored = host.records.hostList[record.name] else { return .remove(record) }
+      guard stored.uid == record.uid else {
+        throw CommandError("\(record.name) was replaced meanwhile", advice: "see 'keelson hosts'")
+      }
+      return .remove(try HostRemovalPlan.requireRemovableHost(record.name, in: host.allHosts))
+    }
+  }
+
+  private static func warnAboutFaultTolerance(without record: Host, in hosts: HostList) -> HostStep
+  {
+    HostRemovalPlan.faultToleranceWarning(removing: record, from: hosts).map { .warn($0) } ?? []
+  }
+
+  // MARK: - This host
+
+  /// Removes this host from its cluster, and deletes its files. Unless forced, nothing is stopped
+  /// if the cluster cannot run without the host. `acceptsDataLoss` is whether the user accepts that
+  /// the cluster loses data that only this host has.
+  public func reset(stoppingPods pods: HostStep, acceptsDataLoss: Bool) -> HostStep {
+    @Sendable func stop(removing record: Host?, from hosts: HostList) -> HostStep {
+      let removal: HostStep? = record.map { record in
+        let removed = HostStep.report("cluster", "removed \(record.name)")
+        guard plan.roles.isServer else {
+          return [BootstrapClient(plan).callAnyServer(.leave, [:]), removed]
+        }
+        return [
+          withOtherMembers(Self.removeIfStillAllowed(record)), removed,
+          Self.warnAboutFaultTolerance(without: record, in: hosts),
+        ]
+      }
+      // The member stops last, because the removal may need its vote.
+      return [
+        .data(.confirmPurge(plan)), .when(plan.membership != nil, .setClusterCreatedMarker(true)),
+        pods, HostStop(plan).allButStore,
+        removal?.recovering(ignoreIfForced) ?? [], HostStop(plan).store, .data(.purge),
+      ]
+    }
+    let observe = readHosts.check {
+      $0.storedHost = try HostRemovalPlan.recordToRemove(
+        leaving: try plan.requireMembership().host, in: $0.records.hostList)
+    }
+    return observe.then { host in
+      let checksData = host.storedHost != nil && !isForced && !acceptsDataLoss
+      return [
+        .when(checksData, requireNoUniqueData(among: host.records.hostList)),
+        stop(removing: host.storedHost, from: host.records.hostList),
+      ]
+    } orElse: {
+      [try ignoreIfForced($0), stop(removing: nil, from: HostList())]
+    }
+  }
+
+  /// Reads the records. They are empty if the cluster has removed this host already.
+  private var readHosts: HostStep {
+    let (registration, forget) = (
+      HostRegistration(plan), HostStep.update { $0.store.records = ClusterRecords() }
+    )
+    // If a restore has dropped this host from the store, it registers again first. The control
+    // plane hosts reserve its name until it leaves the cluster.
+    let read = HostStep.store(.readRecords).then { host in
+      guard let step = try registration.makePlan(host).registration else { return [] }
+      return registration.perform(step) { _ in .store(.readRecords) }.recovering {
+        guard $0 is HostList.Rejection else { throw $0 }
+        return forget
+      }
+    }
+    return HostStep.file(.readAll).then { _ in
+      guard plan.membership != nil else {
+        throw CommandError(
+          "this host runs a single-host cluster, so a reset would delete the cluster")
+      }
+      return registration.checkRemoval { $0 ? forget : withOtherMembers(read) }
+    }
+  }
+
+  private func requireNoUniqueData(among hosts: HostList) -> HostStep {
+    let name = plan.hostName
+    // A worker node cannot list the volumes.
+    let readClaims: HostStep =
+      plan.roles.isServer
+      ? withOtherMembers(.store(.listObjects([.persistentVolume, .persistentVolumeClaim]))).check {
+        $0.response = ["claims": $0.store.objects.claims(onNode: name).json]
+      }
+      : BootstrapClient(plan).callAnyServer(.registration, ["listsClaims": true])
+    let observe: HostStep = [
+      .data(.readInventory(plan)),
+      .peer(.fetchHealth(plan, hosts.hosts.filter { $0.name != name })), readClaims,
+      .when(plan.roles.contains(.controlPlane), withOtherMembers(.readAddOnRecords)),
+    ]
+    return observe.check { host in
+      // A retirement may have stopped an add-on whose data it has not copied yet.
+      let addOns = host.addOnRecords.filter { $0.host == name && $0.state == .enabled }.map {
+        HostInventory.Item(.addOn, $0.name)
+      }
+      let inventory = HostInventory(
+        host.inventory.items + addOns.filter { !host.inventory.contains($0) })
+      let lines = UniqueData(
+        claims: host.response["claims"].flatMap([String].decode) ?? [], inventory: inventory,
+        others: host.reports.values.compactMap(\.inventory)
+      ).linesForDataInUse
+      guard !lines.isEmpty, !host.bug.is(.resetIgnoresData) else { return }
+      throw LifecycleError.onlyCopy(host: name, lines)
+    }
+  }
+
+  /// Prefers the other members, because this host's member exits when it is removed.
+  private func withOtherMembers(_ step: HostStep) -> HostStep {
+    .withStore(of: plan, at: plan.roles.isServer ? plan.otherEndpoints : [], step)
+  }
+
+  @Sendable private func ignoreIfForced(_ error: any Error) throws -> HostStep {
+    let reason = (error as? any AdvisingError)?.message ?? "the store is not responding: \(error)"
+    guard !isForced else {
+      return .report("cluster", "not notified of this host's removal: \(reason)")
+    }
+    let risk =
+      plan.roles.contains(.store)
+      ? " (this deletes the store data on this host, which may be the only copy)" : ""
+    throw CommandError(
+      reason, advice: "nothing was removed; to reset this host anyway, use --force" + risk)
+  }
+}

@@ -1,0 +1,303 @@
+public import Base
+public import EtcdAPI
+public import JSON
+public import Objects
+public import ReconcilerKit
+
+/// One action on a host, or one observation of it. Each is safe to repeat, and a process may be
+/// killed after any of them. An observation sets the property of `HostState` that its comment
+/// names.
+public enum HostEffect: Sendable {
+  case sleep(Duration)
+  case message(HostMessage)
+  case file(FileEffect)
+  case process(ProcessEffect)
+  case keys(KeyEffect)
+  case network(NetworkEffect)
+  case store(HostStoreEffect)
+  case peer(PeerEffect)
+  case data(DataEffect)
+  case supervisor(SupervisorEffect)
+}
+
+public enum HostMessage: Sendable {
+  case step(String, String)
+  /// Text for standard output, with its line breaks.
+  case output(String)
+  /// A line for standard error.
+  case notice(String)
+  case log(Level, String, [(String, String)])
+
+  public enum Level: Sendable { case info, warning, error }
+}
+
+/// A file lock. A task releases all its locks when it ends.
+public enum HostLock: Hashable, Sendable {
+  /// Serializes the commands that change the host.
+  case command
+  /// Serializes the replacement of processes.
+  case replacement
+  /// The shared form of `replacement`.
+  case observation
+  /// Protects the certificates and the files that are derived from the plan. Taking it blocks, so a
+  /// task must not wait for anything while it has this lock.
+  case files
+  /// Serializes the commands that stop the host. It locks the directory, so it needs no write.
+  case stop
+
+  public func path(in directory: ClusterDirectory) -> String {
+    switch self {
+    case .command: directory.upLock
+    case .replacement, .observation: directory.replacementLock
+    case .files: directory.pkiLock
+    case .stop: directory.path
+    }
+  }
+}
+
+public enum FileEffect: Sendable {
+  /// Sets `files`.
+  case readAll
+  /// Sets `contents`.
+  case read(String)
+  /// Sets `contents` to nil unless a file or directory has the path.
+  case checkExistence(String)
+  /// Replaces a file atomically and durably, unless it has these contents.
+  case write(String, Bytes)
+  /// Like `write`, but always replaces the file, which notifies the supervisor.
+  case replace(String, Bytes)
+  case rename(String, to: String)
+  case remove([String])
+  case removeDurably(String)
+  /// Adds the lock to `locks`, unless another task has it.
+  case lock(HostLock)
+  case unlock(HostLock)
+  /// Creates the cluster directory, and checks its programs and its disk space.
+  case prepareDirectory(isRestoring: Bool)
+  /// Records that this process, the host agent, has read the host list.
+  case saveSession
+  /// Deletes the keys and certificates that an interrupted `init` or `join` has left.
+  case deleteKeys
+  /// Moves a member's data to a subdirectory.
+  case moveDataAside(ClusterPlan.Member)
+  /// Throws if a component would reject its configuration.
+  case validate(Configuration)
+
+  public enum Configuration: Sendable {
+    case scheduler, registries
+    case apiServerFiles(flags: [String])
+    case settings(ClusterPlan)
+  }
+}
+
+public enum ProcessEffect: Sendable {
+  /// Sets `processes` for these names, and `isSupervised`.
+  case read([String])
+  /// Like `read` for the supervisor and the rows, but with their arguments and programs.
+  case inspect(ProcessTable)
+  /// Sets `isAlive`.
+  case find(HostProcess)
+  /// Sets `remainingProcesses` to the processes that are handing their sockets over to these.
+  case readPredecessors([String])
+  /// Sets `remainingProcesses` to the pod supervisors of these nodes.
+  case readPods([String])
+  /// Throws if the sockets of the process cannot be passed to another one.
+  case checkHandover(HostProcess)
+  case signal(HostProcess, Signal)
+  /// Sends SIGTERM, and SIGKILL after the grace period. Sets `killedCount`.
+  case terminate([HostProcess], grace: Duration)
+  case startSupervisor(arguments: [String])
+  /// Throws if the supervisor that this task started has exited.
+  case checkSupervisor
+  /// Starts `keelson down`, which also stops the calling process.
+  case startShutdown
+  /// Sets `build` from an executable.
+  case readBuild(program: String)
+  /// Throws if a process is too old to run with this binary.
+  case checkVersions(ClusterPlan)
+  /// Throws if the process lacks a capability that containers need.
+  case checkCapabilities(HostProcess)
+  /// Warns about the components that run as root although they should not.
+  case checkPrivileges
+  /// Saves the executable of the first process, and the table with which to roll back to it.
+  case savePreviousVersion(of: HostProcess, ProcessTable)
+  /// Sets `sidecars` to the plan of the sidecars that have left anything on the host.
+  case findSidecars(ClusterPlan)
+  /// Stops the pods that are left, and removes their mounts, links and cgroups.
+  case releaseNodes([String])
+  /// Asks the nodes' agents to stop their pods gracefully, and to keep the Pod objects.
+  case requestPodShutdown([String], graceSeconds: Int, drains: Bool)
+  /// Sets `podShutdown`.
+  case readPodShutdown(node: String)
+  case cancelPodShutdown([String])
+
+  public enum Signal: Sendable { case terminate, kill, hangUp }
+}
+
+/// The effects that use private keys or parse certificates.
+public enum KeyEffect: Sendable {
+  /// Sets `nonce` to 64 random hexadecimal digits.
+  case generateNonce
+  /// Signs and rotates with this host's CA keys. Sets `certificates.outcome`.
+  case sync(ClusterPlan, CertificateSyncOptions)
+  /// Like `sync` on a copy of the CAs, which becomes `certificates.authorities`.
+  case stage(ClusterPlan, SharedCAs, CertificateSyncOptions)
+  /// Creates the missing CAs, and encrypts their keys with a new cluster key.
+  case createCAs(ClusterPlan)
+  /// Sets `certificates.authorities` to this host's copy.
+  case readCAs
+  /// Saves the CAs and writes their files, unless this host has a later generation.
+  case saveCAs(SharedCAs, replacesNewer: Bool = false)
+  /// Throws if this host has a cluster key that does not decrypt the CAs.
+  case verifyCAs(SharedCAs)
+  /// Sets `certificates.rotations`.
+  case readRotations(ClusterPlan)
+  /// Sets `certificates.nextRenewal` and `certificates.hasAllNames`.
+  case checkRenewal(ClusterPlan)
+  /// Sets `certificates.hasHostUID` and `certificates.usesCurrentSigners`.
+  case checkIssuers(ClusterPlan)
+  /// Sets `certificates.offered` from a PEM bundle.
+  case parseCAs(String)
+  case writeDenyLists(ClusterPlan)
+  /// Creates the keys for new certificates. Sets `certificates.publicKeys`.
+  case generateKeys
+  /// Throws a `HostList.Rejection` if a key is invalid.
+  case checkPublicKeys(HostPublicKeys)
+  /// Signs the certificates for another host's keys. Sets `certificates.issued`.
+  case issue([LeafCertificateSpec], HostPublicKeys, SharedCAs, validity: Duration)
+  /// Saves the certificates, by name, with the keys of `generateKeys`.
+  case saveLeaves(ClusterPlan, [String: String])
+  /// Encrypts or decrypts `contents` with the cluster key.
+  case seal, unseal
+  /// Replaces `contents` with its SHA-256 digest in hexadecimal digits.
+  case hash
+}
+
+public enum NetworkEffect: Sendable {
+  /// Sets `network.addresses`, and `network.sourceAddress` for `peer` or else the default route.
+  case readAddresses(peer: IPv4Address?)
+  /// Sets `network.membership` to the host with the subnets of its addresses.
+  case detectMembership(Host, ClusterPlan)
+  /// Sets `network.usedPorts` among the given ones, and `network.sparePorts` if any is used.
+  case probePorts([UInt16])
+  /// Sets `network.exists`, `network.isBridgeTaken` and `network.containerProblem`.
+  case inspect(ClusterPlan)
+  /// Sets `network.overlap`.
+  case findOverlap(ClusterPlan)
+  /// Throws if the kernel or the installed programs do not support the plan's proxy settings.
+  case checkSupport(ClusterPlan)
+  /// Throws if this host cannot run its roles. `peers` are hosts of the cluster.
+  case preflight(ClusterPlan, peers: [IPv4Address], changing: ClusterPlan?)
+  /// Throws if another machine on the link has the API virtual IP.
+  case checkAddressUnused(HostMembership)
+  /// Throws if a machine accepts or refuses connections to the API virtual IP, which is quicker.
+  case checkAPIPortUnused(HostMembership)
+  case create(ClusterPlan)
+  case remove(ClusterPlan)
+  case removeTestPods
+  case updatePodRoutes(ClusterPlan)
+  case removePodRoutes(ClusterPlan)
+  case releaseAPIAddress(HostMembership)
+  case updateFirewall(ClusterPlan, isQuiet: Bool = false)
+  case removeFirewallRules(ClusterPlan)
+}
+
+/// The requests to the store, which use `store.connection`.
+public enum HostStoreEffect: Sendable {
+  /// Sets `store.records`.
+  case readRecords
+  /// Sets `store.range`.
+  case read(RangeRequest)
+  /// Waits for the next events or progress notification. Sets `store.batch`.
+  case watch(WatchCreateRequest)
+  /// Sets `store.hasCommitted`.
+  case commit(TxnRequest)
+  /// Sets `store.lease` to the new lease's ID.
+  case grantLease(seconds: Int64)
+  /// Sets `store.leaseSeconds`.
+  case readLease(Int64)
+  /// Sets `store.status`. It needs no quorum.
+  case readStatus
+  /// Sets `store.members`.
+  case readMembers
+  case addMember(peerURL: String)
+  case updateMember(UInt64, peerURL: String)
+  case removeMember(UInt64)
+  /// Sets `store.objects`.
+  case readObjects([ObjectKey], below: [Bytes] = [])
+  /// Like `readObjects` for whole kinds, but skips values that cannot be decoded.
+  case listObjects([Kind])
+  /// Writes objects unless `store.objects` is outdated. Sets `store.hasCommitted`.
+  case writeObjects(WriteStep)
+  /// Sets `contents` to the certificate roles.
+  case readRoles
+  case writeRoles(Bytes)
+}
+
+/// The requests to other processes.
+public enum PeerEffect: Sendable {
+  /// Calls the host agent of another host. Sets `response`.
+  case call(BootstrapCall)
+  /// Sets `readiness`.
+  case probeAPIServer(ClusterPlan, ClusterAPIServer)
+  case probeDaemon(ClusterPlan, ClusterNetwork.Daemon)
+  /// Sets `readiness`, which is `unreachable` unless a server of this cluster responds.
+  case probeAPIAddress(ClusterPlan, IPv4Address, path: String, timeout: Duration)
+  /// Sets `reports` to the health reports of those of the hosts that respond.
+  case fetchHealth(ClusterPlan, [Host])
+  /// Tests the pod network with real packets, and reports the result.
+  case testPodNetwork(ClusterPlan, includesOtherHosts: Bool)
+  /// Sets the other candidates in the host agent's election of the API virtual IP.
+  case updateElectionPeers([IPv4Address])
+}
+
+/// The effects that read, copy or delete users' data.
+public enum DataEffect: Sendable {
+  /// Sets `inventory`.
+  case readInventory(ClusterPlan)
+  case backUpBeforeUpgrade(ClusterPlan)
+  /// Builds the data of the first plan's only member from the second plan's running store.
+  case copyStore(to: ClusterPlan, from: ClusterPlan)
+  /// Asks the user, unless the command was given `--yes`.
+  case confirm(String, effect: String)
+  /// Lists the files that `purge` would destroy, and asks the user.
+  case confirmPurge(ClusterPlan?)
+  /// Deletes the files of the stopped cluster.
+  case purge
+  /// Builds the members' data from the archive of a restore, beside their current data.
+  case stageRestoredStore(currentRevision: Int64?)
+  /// Installs the archive's keys and settings.
+  case installRestoredFiles
+  /// Installs the archive's history and add-on data.
+  case installRestoredHostData
+  case installRestoredStore
+  /// Continues the backup schedule of the restored cluster.
+  case resumeBackups(isNewHost: Bool)
+  /// Writes an add-on's files on this host, and changes none of its objects.
+  case installAddOn(String, choices: [String: String])
+  /// Deletes the files of a stopped add-on, except for its data.
+  case removeAddOnFiles(String)
+  /// Enables an add-on on this host in place of the given one.
+  case takeOverAddOn(String, from: String)
+  /// Copies an item of a retiring host's inventory to this host.
+  case fetch(HostInventory.Item, from: Host)
+  /// Sets `response` to a part of an item of this host's inventory.
+  case serve(HostInventory.Item, JSONValue)
+  case moveClaims([String], toNode: String)
+  case evictPods(ofNode: String, timeout: Duration)
+}
+
+/// The effects that use the supervisor's own processes and sockets.
+public enum SupervisorEffect: Sendable {
+  case writeHeartbeat
+  case serveStatus
+  case restoreKeyOwnership
+  case restoreEgress
+  case rotateLogs
+  case startBackup
+  case updateFirewall
+  /// Updates the API servers' copies of files, and sets `delay` if there are any.
+  case updateFileCopies
+  /// Runs a round of network tests, and sets `delay`.
+  case testPodNetwork
+}
