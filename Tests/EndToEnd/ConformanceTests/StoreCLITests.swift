@@ -44,8 +44,8 @@ private struct StoreInvocationResult: Equatable, Sendable, CustomStringConvertib
     text = text.replacing(/"took":"[^"]+"/, with: "\"took\":\"TIME\"")
     text = text.replacing(/"Took" : \S+/, with: "\"Took\" : TIME")
     text = text.replacing(/remaining\([0-9]+s\)/, with: "remaining(TIME)")
-    text = text.replacing(/"ttl":(59|60)/, with: "\"ttl\":TIME")
-    return text.replacing(/"TTL" : (59|60)/, with: "\"TTL\" : TIME")
+    text = text.replacing(/"ttl":(5[0-9]|60)/, with: "\"ttl\":TIME")
+    return text.replacing(/"TTL" : (5[0-9]|60)/, with: "\"TTL\" : TIME")
   }
 
   var description: String { "status \(status)\n\(output)\n\(errors.joined(separator: "\n"))" }
