@@ -95,8 +95,9 @@ import Testing
   {
     try write("other cluster", to: directory.privateKeyFile("api-ca"))
     try write("store key", to: directory.privateKeyFile("store-encryption"))
-    try install(backup())
-    #expect(try ClusterPlan.read(directory) == .singleHost())
+    let archive = try backup()
+    try install(archive)
+    #expect(try target(archive).plan == .singleHost())
     #expect(try Files.read(directory.privateKeyFile("api-ca")) == "from backup")
     #expect(try permissions(of: directory.privateKeyFile("api-ca")) == 0o600)
     #expect(try Files.read(directory.privateKeyFile("store-encryption")) == "store key")

@@ -9,7 +9,9 @@ import Testing
 @Suite struct `The options of keelson up` {
   func applying(_ arguments: [String], to base: ClusterPlan = .singleHost()) throws -> ClusterPlan {
     var plan = base
-    try ClusterOptions(arguments: arguments).apply(to: &plan)
+    let options = try ClusterOptions(arguments: arguments)
+    try options.lists.validate(against: base)
+    try options.apply(to: &plan)
     return try ClusterPlan(decoding: plan.encoded)
   }
 
