@@ -128,9 +128,11 @@ struct NetworkPlanner: Sendable {
     }
     // Running nodes cannot move their pods into network namespaces.
     if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, isRunning {
-      throw CommandError(
-        "the nodes are running without their cluster network",
-        advice: "run 'keelson down', then 'keelson up'")
+      let reason = "the nodes are running without their cluster network"
+      let advice = "run 'keelson down', then 'keelson up'"
+      // A change of the runtime must not stop the pods. `keelson status` reports the network.
+      guard earlier?.nodeSettings.runtime == .containers else { return "\(reason); \(advice)" }
+      throw CommandError(reason, advice: advice)
     }
     return nil
   }
