@@ -99,7 +99,7 @@ final class HostShell {
     case .process(let effect): try perform(effect, &state)
     case .keys(let effect): try perform(effect, &state)
     case .network(let effect): try perform(effect, &state)
-    case .sleep, .store, .peer, .data, .supervisor: return false
+    case .sleep, .store, .peer, .data, .supervisor, .workloads, .recovery: return false
     }
     return true
   }
@@ -111,6 +111,8 @@ final class HostShell {
     case .peer(let effect): try await perform(effect, &state)
     case .data(let effect): try await perform(effect, &state)
     case .supervisor(let effect): try await supervisor?.perform(effect, &state)
+    case .workloads(let effect): try await perform(effect, &state)
+    case .recovery(let effect): try await perform(effect, &state)
     case .message, .file, .process, .keys, .network: break
     }
   }

@@ -18,6 +18,8 @@ public enum HostEffect: Sendable {
   case peer(PeerEffect)
   case data(DataEffect)
   case supervisor(SupervisorEffect)
+  case workloads(WorkloadEffect)
+  case recovery(RecoveryEffect)
 }
 
 public enum HostMessage: Sendable {
@@ -88,118 +90,6 @@ public enum FileEffect: Sendable {
     case apiServerFiles(flags: [String])
     case settings(ClusterPlan)
   }
-}
-
-public enum ProcessEffect: Sendable {
-  /// Sets `processes` for these names, and `isSupervised`.
-  case read([String])
-  /// Like `read` for the supervisor and the rows, but with their arguments and programs.
-  case inspect(ProcessTable)
-  /// Sets `isAlive`.
-  case find(HostProcess)
-  /// Sets `remainingProcesses` to the processes that are handing their sockets over to these.
-  case readPredecessors([String])
-  /// Sets `remainingProcesses` to the pod supervisors of these nodes.
-  case readPods([String])
-  /// Throws if the sockets of the process cannot be passed to another one.
-  case checkHandover(HostProcess)
-  case signal(HostProcess, Signal)
-  /// Sends SIGTERM, and SIGKILL after the grace period. Sets `killedCount`.
-  case terminate([HostProcess], grace: Duration)
-  case startSupervisor(arguments: [String])
-  /// Throws if the supervisor that this task started has exited.
-  case checkSupervisor
-  /// Starts `keelson down`, which also stops the calling process.
-  case startShutdown
-  /// Sets `build` from an executable.
-  case readBuild(program: String)
-  /// Throws if a process is too old to run with this binary.
-  case checkVersions(ClusterPlan)
-  /// Throws if the process lacks a capability that containers need.
-  case checkCapabilities(HostProcess)
-  /// Warns about the components that run as root although they should not.
-  case checkPrivileges
-  /// Saves the executable of the first process, and the table with which to roll back to it.
-  case savePreviousVersion(of: HostProcess, ProcessTable)
-  /// Sets `sidecars` to the plan of the sidecars that have left anything on the host.
-  case findSidecars(ClusterPlan)
-  /// Stops the pods that are left, and removes their mounts, links and cgroups.
-  case releaseNodes([String])
-  /// Asks the nodes' agents to stop their pods gracefully, and to keep the Pod objects.
-  case requestPodShutdown([String], graceSeconds: Int, drains: Bool)
-  /// Sets `podShutdown`.
-  case readPodShutdown(node: String)
-  case cancelPodShutdown([String])
-
-  public enum Signal: Sendable { case terminate, kill, hangUp }
-}
-
-/// The effects that use private keys or parse certificates.
-public enum KeyEffect: Sendable {
-  /// Sets `nonce` to 64 random hexadecimal digits.
-  case generateNonce
-  /// Signs and rotates with this host's CA keys. Sets `certificates.outcome`.
-  case sync(ClusterPlan, CertificateSyncOptions)
-  /// Like `sync` on a copy of the CAs, which becomes `certificates.authorities`.
-  case stage(ClusterPlan, SharedCAs, CertificateSyncOptions)
-  /// Creates the missing CAs, and encrypts their keys with a new cluster key.
-  case createCAs(ClusterPlan)
-  /// Sets `certificates.authorities` to this host's copy.
-  case readCAs
-  /// Saves the CAs and writes their files, unless this host has a later generation.
-  case saveCAs(SharedCAs, replacesNewer: Bool = false)
-  /// Throws if this host has a cluster key that does not decrypt the CAs.
-  case verifyCAs(SharedCAs)
-  /// Sets `certificates.rotations`.
-  case readRotations(ClusterPlan)
-  /// Sets `certificates.nextRenewal` and `certificates.hasAllNames`.
-  case checkRenewal(ClusterPlan)
-  /// Sets `certificates.hasHostUID` and `certificates.usesCurrentSigners`.
-  case checkIssuers(ClusterPlan)
-  /// Sets `certificates.offered` from a PEM bundle.
-  case parseCAs(String)
-  case writeDenyLists(ClusterPlan)
-  /// Creates the keys for new certificates. Sets `certificates.publicKeys`.
-  case generateKeys
-  /// Throws a `HostList.Rejection` if a key is invalid.
-  case checkPublicKeys(HostPublicKeys)
-  /// Signs the certificates for another host's keys. Sets `certificates.issued`.
-  case issue([LeafCertificateSpec], HostPublicKeys, SharedCAs, validity: Duration)
-  /// Saves the certificates, by name, with the keys of `generateKeys`.
-  case saveLeaves(ClusterPlan, [String: String])
-  /// Encrypts or decrypts `contents` with the cluster key.
-  case seal, unseal
-  /// Replaces `contents` with its SHA-256 digest in hexadecimal digits.
-  case hash
-}
-
-public enum NetworkEffect: Sendable {
-  /// Sets `network.addresses`, and `network.sourceAddress` for `peer` or else the default route.
-  case readAddresses(peer: IPv4Address?)
-  /// Sets `network.membership` to the host with the subnets of its addresses.
-  case detectMembership(Host, ClusterPlan)
-  /// Sets `network.usedPorts` among the given ones, and `network.sparePorts` if any is used.
-  case probePorts([UInt16])
-  /// Sets `network.exists`, `network.isBridgeTaken` and `network.containerProblem`.
-  case inspect(ClusterPlan)
-  /// Sets `network.overlap`.
-  case findOverlap(ClusterPlan)
-  /// Throws if the kernel or the installed programs do not support the plan's proxy settings.
-  case checkSupport(ClusterPlan)
-  /// Throws if this host cannot run its roles. `peers` are hosts of the cluster.
-  case preflight(ClusterPlan, peers: [IPv4Address], changing: ClusterPlan?)
-  /// Throws if another machine on the link has the API virtual IP.
-  case checkAddressUnused(HostMembership)
-  /// Throws if a machine accepts or refuses connections to the API virtual IP, which is quicker.
-  case checkAPIPortUnused(HostMembership)
-  case create(ClusterPlan)
-  case remove(ClusterPlan)
-  case removeTestPods
-  case updatePodRoutes(ClusterPlan)
-  case removePodRoutes(ClusterPlan)
-  case releaseAPIAddress(HostMembership)
-  case updateFirewall(ClusterPlan, isQuiet: Bool = false)
-  case removeFirewallRules(ClusterPlan)
 }
 
 /// The requests to the store, which use `store.connection`.
@@ -285,19 +175,4 @@ public enum DataEffect: Sendable {
   case serve(HostInventory.Item, JSONValue)
   case moveClaims([String], toNode: String)
   case evictPods(ofNode: String, timeout: Duration)
-}
-
-/// The effects that use the supervisor's own processes and sockets.
-public enum SupervisorEffect: Sendable {
-  case writeHeartbeat
-  case serveStatus
-  case restoreKeyOwnership
-  case restoreEgress
-  case rotateLogs
-  case startBackup
-  case updateFirewall
-  /// Updates the API servers' copies of files, and sets `delay` if there are any.
-  case updateFileCopies
-  /// Runs a round of network tests, and sets `delay`.
-  case testPodNetwork
 }

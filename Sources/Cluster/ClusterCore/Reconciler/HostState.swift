@@ -13,6 +13,8 @@ public struct HostState: Sendable {
   public var store = Store()
   public var certificates = Certificates()
   public var network = Network()
+  public var workloads = Workloads()
+  public var recovery = Recovery()
 
   public var locks: Set<HostLock> = []
   /// Nil if the file does not exist.
@@ -63,41 +65,6 @@ public struct HostState: Sendable {
     public var status = StatusResponse()
     public var members: [Member] = []
     public var objects = ClusterView()
-  }
-
-  public struct Certificates: Sendable {
-    public var outcome = CertificateOutcome()
-    public var authorities: SharedCAs?
-    public var rotations: [CARotationState] = []
-    /// Nil if a certificate must be renewed now.
-    public var nextRenewal: WallTime?
-    /// Stored format: a certificate may lack a node's address and the host's uid.
-    public var hasAllNames = true
-    public var hasHostUID = true
-    public var usesCurrentSigners = true
-    public var offered: [(fingerprint: String, pem: Bytes, created: WallTime)] = []
-    public var publicKeys = HostPublicKeys(host: "", dns: nil)
-    /// Certificates in PEM, by name.
-    public var issued: [String: String] = [:]
-  }
-
-  public struct Network: Sendable {
-    public var addresses: [IPv4Address] = []
-    /// Nil if there is no route.
-    public var sourceAddress: IPv4Address?
-    public var membership: HostMembership?
-    public var usedPorts: Set<UInt16> = []
-    /// Free ports, each of which is followed by two more free ports.
-    public var sparePorts: [UInt16] = []
-    /// Whether any part of the plan's network exists in the kernel.
-    public var exists = false
-    /// Whether another cluster on this host has the bridge.
-    public var isBridgeTaken = false
-    /// Why containers cannot start, if they cannot.
-    public var containerProblem: String?
-    /// The runtime of the first node's agent, if one has run without `keelson up`.
-    public var firstNodeRuntime = RuntimeClass.containers
-    public var overlap: String?
   }
 
   public init(_ environment: HostEnvironment, at clock: ClockReading) {

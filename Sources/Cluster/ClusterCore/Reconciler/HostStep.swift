@@ -115,6 +115,8 @@ extension HostStep {
   public static func peer(_ effect: PeerEffect) -> HostStep { .effect(.peer(effect)) }
   public static func data(_ effect: DataEffect) -> HostStep { .effect(.data(effect)) }
   public static func keys(_ effect: KeyEffect) -> HostStep { .effect(.keys(effect)) }
+  public static func workloads(_ effect: WorkloadEffect) -> HostStep { .effect(.workloads(effect)) }
+  public static func recovery(_ effect: RecoveryEffect) -> HostStep { .effect(.recovery(effect)) }
   public static func supervisor(_ effect: SupervisorEffect) -> HostStep {
     .effect(.supervisor(effect))
   }

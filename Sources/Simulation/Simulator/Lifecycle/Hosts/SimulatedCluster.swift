@@ -60,7 +60,7 @@ struct SimulatedCluster {
     throws -> Bool
   {
     switch effect {
-    case .sleep, .message, .supervisor: break
+    case .sleep, .message, .supervisor, .workloads, .recovery: break
     case .file(let effect): try perform(effect, on: host, task: task, &state)
     case .process(let effect): try perform(effect, on: host, &state)
     case .keys(let effect): try perform(effect, on: host, &state)

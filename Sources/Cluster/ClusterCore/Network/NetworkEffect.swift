@@ -1,0 +1,52 @@
+public import Base
+public import NodeAgentCore
+
+public enum NetworkEffect: Sendable {
+  /// Sets `network.addresses`, and `network.sourceAddress` for `peer` or else the default route.
+  case readAddresses(peer: IPv4Address?)
+  /// Sets `network.membership` to the host with the subnets of its addresses.
+  case detectMembership(Host, ClusterPlan)
+  /// Sets `network.usedPorts` among the given ones, and `network.sparePorts` if any is used.
+  case probePorts([UInt16])
+  /// Sets `network.exists`, `network.isBridgeTaken` and `network.containerProblem`.
+  case inspect(ClusterPlan)
+  /// Sets `network.overlap`.
+  case findOverlap(ClusterPlan)
+  /// Throws if the kernel or the installed programs do not support the plan's proxy settings.
+  case checkSupport(ClusterPlan)
+  /// Throws if this host cannot run its roles. `peers` are hosts of the cluster.
+  case preflight(ClusterPlan, peers: [IPv4Address], changing: ClusterPlan?)
+  /// Throws if another machine on the link has the API virtual IP.
+  case checkAddressUnused(HostMembership)
+  /// Throws if a machine accepts or refuses connections to the API virtual IP, which is quicker.
+  case checkAPIPortUnused(HostMembership)
+  case create(ClusterPlan)
+  case remove(ClusterPlan)
+  case removeTestPods
+  case updatePodRoutes(ClusterPlan)
+  case removePodRoutes(ClusterPlan)
+  case releaseAPIAddress(HostMembership)
+  case updateFirewall(ClusterPlan, isQuiet: Bool = false)
+  case removeFirewallRules(ClusterPlan)
+}
+
+extension HostState {
+  public struct Network: Sendable {
+    public var addresses: [IPv4Address] = []
+    /// Nil if there is no route.
+    public var sourceAddress: IPv4Address?
+    public var membership: HostMembership?
+    public var usedPorts: Set<UInt16> = []
+    /// Free ports, each of which is followed by two more free ports.
+    public var sparePorts: [UInt16] = []
+    /// Whether any part of the plan's network exists in the kernel.
+    public var exists = false
+    /// Whether another cluster on this host has the bridge.
+    public var isBridgeTaken = false
+    /// Why containers cannot start, if they cannot.
+    public var containerProblem: String?
+    /// The runtime of the first node's agent, if one has run without `keelson up`.
+    public var firstNodeRuntime = RuntimeClass.containers
+    public var overlap: String?
+  }
+}
