@@ -166,7 +166,7 @@ extension HealthSnapshot {
     #expect(snapshot.ids.first == id)
   }
 
-  @Test mutating func `tells a removed and stopped host only that it was removed`() {
+  @Test mutating func `on a removed and stopped host, says only that it was removed`() {
     for index in 1...3 { snapshot.powerOff(index) }
     snapshot.edit(0) { ($0.uptimeSeconds, $0.registration) = (nil, .removed) }
     #expect(snapshot.ids == ["HostRemoved"])

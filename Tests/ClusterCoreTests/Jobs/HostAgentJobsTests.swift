@@ -74,7 +74,7 @@ extension TestCluster {
     #expect(try watch.run() == "the watch would wait forever")
   }
 
-  @Test func `a server is used only once it serves, and the other jobs are then told`() throws {
+  @Test func `a server is used only once it serves, and the other jobs then run`() throws {
     _ = addServer(.controlPlane, isServing: false)
     try watch.run()
     #expect(!watch.state.triggers.contains(.servers))

@@ -104,7 +104,7 @@ private func job(_ change: (inout HostJob) -> Void = { _ in }) -> HostJob {
     #expect(host.startTimes() == [0, 14])
   }
 
-  @Test func `a trigger wakes only the jobs that listen to it, and tells them`() {
+  @Test func `a trigger wakes only the jobs that listen to it, and marks their runs`() {
     var host = Scheduler(job { $0.triggers = [.servers, .keys] }, job { $0.triggers = [.records] })
     #expect(host.running[0]?.isTriggered == false)
     host.finish(0, delay: 60)

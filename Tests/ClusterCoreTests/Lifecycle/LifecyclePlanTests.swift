@@ -1,7 +1,8 @@
 import Base
-import ClusterCore
 import JSON
 import Testing
+
+@testable import ClusterCore
 
 private func record(_ name: String, _ number: UInt32, _ roles: HostRoles = .all) -> Host {
   var host = Host(name: name, address: IPv4Address(bits: 0x0A00_0000 + number), roles: roles)
@@ -17,21 +18,6 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
 }
 
 @Suite struct `Setup and start plans` {
-  @Test(arguments: [
-    (HostRoles.controlPlane, HostRegistrationPlan.Step?.some(.announce)), (.all, nil),
-  ])
-  func `after a restore, only a host without a store member marks itself as serving`(
-    roles: HostRoles, step: HostRegistrationPlan.Step?
-  ) {
-    let localHost = record("b", 2, roles)
-    var stored = localHost
-    stored.isServing = false
-    let plan = HostRegistrationPlan(
-      host: localHost, servers: HostList([localHost]), list: HostList([record("a", 1), stored]),
-      history: HostMembershipHistory())
-    #expect(plan.stepWhileRunning == step)
-  }
-
   @Test func `a joining member gets certificates while the store is down, but a node does not`()
     throws
   {
@@ -51,7 +37,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   @Test func `a removal warns if the store tolerates fewer failures afterward`() {
     let warnings = (1...5).map { (count: UInt32) in
       let list = HostList((1...count).map { record("h\($0)", $0) })
-      return HostRemovalPlan.faultToleranceWarning(removing: record("h1", 1), from: list) != nil
+      return list.faultToleranceWarning(removing: record("h1", 1)) != nil
     }
     #expect(warnings == [false, false, true, false, true])
   }

@@ -225,7 +225,7 @@ private let certifiedMethods: [BootstrapMethod] = [
     #expect(signedLeaves(hosts).isEmpty)
   }
 
-  @Test func `the registration call tells a host about its member and its claims`() throws {
+  @Test func `the registration call returns a host's member and its claims`() throws {
     let hosts = try Hosts(.small)
     hosts.cluster.world.addVolume("data", on: 1, in: 0)
     for (host, hasMember, claims) in [(0, true, [String]()), (1, false, ["default/data"])] {

@@ -47,4 +47,40 @@ import Testing
     let call = BootstrapClient(try hosts.cluster.plan()).callAnyServer(.renew, [:])
     #expect(hosts.cluster.failure(of: call) != "\n")
   }
+
+  @Test func `a running server without the node role is not removed`() throws {
+    let cluster = try TestCluster(joining: [.all, [.store, .controlPlane]])
+    let removal = HostRemoval(try cluster.plan()).remove("h2")
+    #expect(cluster.failure(of: removal).hasPrefix("cannot remove the host h2: it still responds"))
+    cluster.powerOff(2)
+    try cluster.run(removal)
+    #expect(cluster.store.records.hostList["h2"] == nil)
+  }
+
+  @Test func `a host that is deleted during its announcement is not written back`() throws {
+    let hosts = try MembershipHosts(.replicated)
+    let (cluster, record) = (hosts.cluster, try hosts.record(2))
+    cluster.script = { effect, _ in
+      if effect.name == "store.commit" { hosts.write(.deleteHost(name: "h2")) }
+      return false
+    }
+    let message = cluster.failure(of: .withStore(of: try cluster.plan(), .announce(record)))
+    cluster.script = { _, _ in false }
+    #expect(message.contains("h2 was removed"))
+    #expect(hosts.list["h2"] == nil)
+  }
+
+  @Test(arguments: [HostRoles.controlPlane, .all])
+  func `after a restore, only a host without a store member marks itself as serving`(
+    roles: HostRoles
+  ) throws {
+    let cluster = try TestCluster(joining: [roles])
+    var record = try #require(cluster.store.records.hostList["h1"])
+    record.isServing = false
+    try cluster.run(.withStore(of: cluster.plan(), .commit([.putHost(record)])))
+    let state = try cluster.run(.withStore(of: cluster.plan(), .store(.readRecords)))
+    let step = try HostRegistration(cluster.plan(1)).stepWhileRunning(state) { _ in [] }
+    try cluster.run(.withStore(of: cluster.plan(1), step ?? []), on: 1)
+    #expect(cluster.store.records.hostList["h1"]?.isServing == (roles == .controlPlane))
+  }
 }

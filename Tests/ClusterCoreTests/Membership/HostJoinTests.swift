@@ -139,7 +139,7 @@ private func firstPlan(of name: String = "h0", at last: UInt32 = 1) -> ClusterPl
     #expect(message.contains(reason) && message.contains("--name"))
   }
 
-  @Test func `a host without a route is told to give its address`() throws {
+  @Test func `a host without a route must give its address`() throws {
     let hosts = try Hosts(.small)
     hosts.cluster.script = { effect, _ in effect.name == "network.readAddresses" }
     #expect(hosts.refusal(of: join(try hosts.token()).steps, on: 2).contains("specify --address"))

@@ -38,7 +38,7 @@ extension PreparedHosts {
     #expect(scenario.cluster.world.changes == changes)
   }
 
-  @Test func `a node whose CAs are newer than the backup is told to join again`() throws {
+  @Test func `a node whose CAs are newer than the backup must join again`() throws {
     let scenario = try RestoreScenario(.pair)
     let cluster = scenario.cluster
     for _ in 1...3 { try cluster.run(HostCertificates(cluster.plan()).rotate([.common])) }

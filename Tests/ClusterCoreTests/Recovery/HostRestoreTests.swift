@@ -109,7 +109,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `the backup schedule is told whether the host is new`(isNewHost: Bool) throws {
+  func `the backup schedule learns whether the host is new`(isNewHost: Bool) throws {
     if isNewHost { try scenario.replaceServers() } else { try cluster.run(scenario.restore(on: 0)) }
     let flags = cluster.effects.compactMap {
       if case .data(.resumeBackups(let isNew)) = $0 { isNew } else { nil }

@@ -39,4 +39,25 @@ import Testing
     host.failing = ["validate scheduler"]
     try host.up { $0.origin = .service }
   }
+
+  @Test func `new proxy variables take effect when an interrupted start is repeated`() throws {
+    let host = StartupHost()
+    try host.up()
+    let old = host.pids["n1"]
+    host.system.proxyVariables = ["HTTPS_PROXY=http://proxy.test"]
+    host.failing = ["write run/n1.dismissed"]
+    _ = host.failure()
+    host.failing = []
+    try host.up()
+    #expect(host.pids["n1"] != old)
+  }
+
+  @Test func `a refused force-new-cluster saves none of the other flags`() throws {
+    let host = try StartupHost(joining: [])
+    try host.up()
+    _ = host.refusal {
+      $0.change.forcesNewCluster = true
+      $0.options.lists[.agentFlags].added = ["--max-pods=5"]
+    }
+  }
 }

@@ -75,8 +75,7 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson hosts remove", operands: "NAME")
     flags.declare(
       "force", .boolean,
-      help: "remove the host even if its node still sends heartbeats; all cluster processes on "
-        + "that host then stop")
+      help: "remove the host even if it is running; all cluster processes on it then stop")
     return flags
   } runOnCluster: { values, plan, directory, loop in
     guard values.operands.count == 1 else {

@@ -64,7 +64,7 @@ final class HostShell {
     while let effect = try task.nextEffect() {
       do {
         guard try shell.performNow(effect, &task.state) else {
-          preconditionFailure("\(effect) needs a loop")
+          throw CommandError("the host has changed meanwhile", advice: "run the command again")
         }
       } catch {
         try task.fail(error)

@@ -159,7 +159,7 @@ public struct BootstrapServer: Sendable {
     guard body["checksMember"] == true else { return .respond(["isRemoved": false]) }
     let observe: HostStep = [.store(.readRecords), .store(.readMembers)]
     return observe.then { host in
-      let hasMember = host.memberPlan(for: try identity.host(in: host.allHosts)).entry != nil
+      let hasMember = host.member(of: try identity.host(in: host.allHosts)) != nil
       return .respond(["isRemoved": false, "hasMember": .bool(hasMember), "restoreAgeSeconds": age])
     }
   }

@@ -15,9 +15,6 @@ public enum LifecycleError: AdvisingError, Hashable {
   case apiAddressServed(IPv4Address)
   case oldServersRunning
   case notRunning
-  case removalOfLocalHost(String)
-  case removalOfRunningHost(String)
-  case removalRejected(HostList.Rejection)
   /// The cluster would lose the described data with the host.
   case onlyCopy(host: String, [String])
   /// These hosts have not applied the previous step of a CA rotation.
@@ -40,10 +37,6 @@ public enum LifecycleError: AdvisingError, Hashable {
       "another host serves this cluster at the API virtual IP \(address), probably after a restore"
     case .oldServersRunning: "this host has reconnected to its old servers, which are still running"
     case .notRunning: "the cluster is not running on this host"
-    case .removalOfLocalHost(let host): "cannot remove \(host): it is the local host"
-    case .removalOfRunningHost(let host):
-      "cannot remove the host \(host): it sent a heartbeat in the last few seconds"
-    case .removalRejected(let rejection): rejection.message
     case .onlyCopy(let host, let lines):
       "cannot remove \(host), because only this host has:" + lines.map { "\n  - " + $0 }.joined()
     case .rotationPending(let hosts):
@@ -77,10 +70,6 @@ public enum LifecycleError: AdvisingError, Hashable {
         + "'keelson join'; to use this host's data instead, run 'keelson down' on the other host"
     case .oldServersRunning: "run 'keelson down' on them, then run this command again"
     case .notRunning: "run 'keelson up' to start it with this version"
-    case .removalOfLocalHost: "run 'keelson reset' to remove this host"
-    case .removalOfRunningHost:
-      "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force"
-    case .removalRejected: ""
     case .onlyCopy(let host, _):
       "to move the data first, run 'keelson hosts retire \(host)' on a control plane host; to leave "
         + "the cluster without it, use --yes (volumes and add-on data stay on this disk)"

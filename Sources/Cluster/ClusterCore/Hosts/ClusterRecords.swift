@@ -7,7 +7,7 @@ import Objects
 /// The hosts, CAs and settings below `/cluster/` at one revision. Every host may read them.
 public struct ClusterRecords: Sendable {
   public static let prefix = Bytes("/cluster/")
-  fileprivate static let hostsPrefix = "/cluster/hosts/"
+  static let hostsPrefix = "/cluster/hosts/"
   /// Each removed host has a key below this prefix, named by its uid. The value is its
   /// `HostRevocation`, or empty.
   fileprivate static let removedPrefix = "/cluster/removed-hosts/"

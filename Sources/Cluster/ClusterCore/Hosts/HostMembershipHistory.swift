@@ -23,17 +23,14 @@ public struct HostMembershipHistory: Hashable, Sendable {
 
   public init(_ json: JSONValue? = .none) {
     for host in HostList(json?["seen"])?.hosts ?? [] { seen[host.uid] = host }
-    removed = Set((json?["removed"]?.array ?? []).compactMap(\.string))
-    for member in json?["revocations"]?.object?.members ?? [] {
-      revocations[member.name] = HostRevocation(member.value)
-    }
+    removed = Set(json?["removed"].flatMap([String].decode) ?? [])
+    revocations = json?["revocations"].flatMap([String: HostRevocation].decode) ?? [:]
   }
 
   public var json: JSONValue {
     [
       "seen": seen.values.sorted { $0.uid < $1.uid }.json, "removed": removed.sorted().json,
-      "revocations": .object(
-        JSONObject(revocations.sorted { $0.key < $1.key }.map { .init(name: $0, value: $1.json) })),
+      "revocations": revocations.json,
     ]
   }
 

@@ -44,7 +44,14 @@ extension HostStep {
       let record = try decide(host)
       host.storedHost = record
       let writes = host.records.hosts.writes(storing: record, at: host.now)
-      return .store(.commit(host.records.transaction(writes.flatMap(\.operations))))
+      var request = host.records.transaction(writes.flatMap(\.operations))
+      // A comparison over a range does not notice a deletion.
+      if host.records.hostList[record.name] != nil {
+        let key = Bytes(ClusterRecords.hostsPrefix + record.name)
+        request.compare.append(
+          Compare(result: .greater, target: .mod, key: key, targetUnion: .modRevision(0)))
+      }
+      return .store(.commit(request))
     }
   }
 
@@ -52,21 +59,28 @@ extension HostStep {
   /// the host was removed or conflicts with another host.
   static func registerAgain(_ record: Host) -> HostStep {
     updateHost {
-      try $0.files.history.adding($0.records).hostRecord(
-        registering: record, in: $0.records.hostList)
+      try $0.files.history.adding($0.records).checkRegistration(of: record, in: $0.records.hostList)
+      return $0.records.hostList.hosts.first { $0.uid == record.uid } ?? record
     }
   }
 
   /// Marks a host as serving, so that other hosts use its member and API server.
   public static func announce(_ record: Host) -> HostStep {
-    updateHost { try HostRegistrationPlan.recordMarkedServing(of: record, in: $0.records.hostList) }
+    updateHost {
+      guard $0.records.hostList.hosts.isEmpty || $0.records.hostList.contains(record) else {
+        throw LifecycleError.hostRemoved(record.name)
+      }
+      var serving = record
+      serving.isServing = true
+      return serving
+    }
   }
 
   /// Removes a host with its member and its Node. The record is deleted last, so that an
   /// interrupted removal can be repeated.
   public static func remove(_ record: Host) -> HostStep {
     let removeMember = HostStep.store(.readMembers).then { host in
-      host.memberPlan(for: record).entry.map { .store(.removeMember($0.id)) } ?? []
+      host.member(of: record).map { .store(.removeMember($0.id)) } ?? []
     }.recovering { error in
       guard error as? StoreError == .status(.unhealthy) else { throw error }
       throw CommandError(
@@ -125,9 +139,7 @@ extension HostStep {
         "cannot use --external-address \(address), because the host \(host.name) has that address",
         advice: "give the public address that is translated to this host")
     }
-    if let other = hosts.first(where: { $0.address == address }) {
-      return .update { _ in throw conflict(other) }
-    }
+    if let other = hosts.first(where: { $0.address == address }) { return .fail(conflict(other)) }
     return .forEach(hosts.filter { $0.roles.contains(.node) }) { other in
       read(key: NodeStoreKeys(node: other.name).actualNode).then { host in
         let addresses = host.store.range.kvs.first?.value.json?["status"]?["addresses"]?.array ?? []
@@ -158,6 +170,9 @@ extension HostStep {
     }
   }
 
+  /// Reads the objects from which `ClusterView.claims(onNode:)` decides.
+  static let listClaims = store(.listObjects([.persistentVolume, .persistentVolumeClaim]))
+
   /// Reads the add-ons' records, which `HostState.addOnRecords` then returns.
   static var readAddOnRecords: HostStep {
     .store(.read(RangeRequest(prefix: AddOnRecord.keyPrefix)))
@@ -165,11 +180,12 @@ extension HostStep {
 }
 
 extension HostState {
-  func memberPlan(for host: Host) -> StoreMemberJoinPlan {
+  /// Finds a host in `store.members`. After an interrupted change of the address, only the name
+  /// matches, and a member that has never started has no name.
+  func member(of host: Host) -> Member? {
     let member = ClusterPlan.Member(of: host)
-    return StoreMemberJoinPlan(
-      name: member.name, peerURL: member.peerURL(at: host.address),
-      members: store.members.map { .init(id: $0.id, name: $0.name, peerURLs: $0.peerURLs) })
+    return store.members.first { $0.name == member.name }
+      ?? store.members.first { $0.peerURLs.contains(member.peerURL(at: host.address)) }
   }
 
   public var addOnRecords: [AddOnRecord] { AddOnRecord.all(in: store.range.kvs) }

@@ -63,7 +63,7 @@ public struct RetirementRequest: Sendable {
 
   private func retire(_ host: HostState) throws -> HostStep {
     let hosts = host.allHosts
-    let record = try HostRemovalPlan.requireRemovableHost(name, in: hosts)
+    let record = try hosts.requireRemovableHost(of: name)
     guard host.reports[name] != nil else {
       throw CommandError(
         "cannot retire \(name), because it does not respond",
@@ -75,13 +75,13 @@ public struct RetirementRequest: Sendable {
     try HostRetirement.requireNoOverwrite(
       of: target, on: retirement.node,
       by: retirement.missingItems(of: inventory, on: retirement.node, which: target))
+    try requireQuorum(without: record, host)
     let isResumed = host.records.retirements[record.uid] != nil
     // The member of this host stops when it is removed.
     let others = hosts.servers.hosts(with: .store, excluding: name).map {
       ClusterPlan.Member(of: $0).clientURL(at: $0.address)
     }
     return [
-      requireQuorum(without: record, host),
       .when(
         !isResumed, .data(.confirm("the retirement", effect: describe(retirement, inventory, host)))
       ),
@@ -195,17 +195,15 @@ public struct RetirementRequest: Sendable {
   }
 
   /// Fails now, before anything moves, if the store would reject the removal of the member.
-  private func requireQuorum(without record: Host, _ host: HostState) -> HostStep {
+  private func requireQuorum(without record: Host, _ host: HostState) throws {
     let others = host.allHosts.servers.hosts(with: .store, excluding: name)
     let down = others.filter { host.reports[$0.name] == nil }.map(\.name)
-    return .update { _ in
-      guard record.roles.contains(.store), others.count - down.count <= others.count / 2 else {
-        return
-      }
-      throw CommandError(
-        "cannot retire \(name), because the store would lose its quorum",
-        advice: "first start or remove the hosts \(down.commaSeparated)")
+    guard record.roles.contains(.store), others.count - down.count <= others.count / 2 else {
+      return
     }
+    throw CommandError(
+      "cannot retire \(name), because the store would lose its quorum",
+      advice: "first start or remove the hosts \(down.commaSeparated)")
   }
 
   private func describe(_ retirement: HostRetirement, _ inventory: HostInventory, _ host: HostState)

@@ -83,8 +83,7 @@ public enum HostAgentJobs {
 
   private static func applyRecords(_ plan: ClusterPlan, _ host: inout HostState) throws -> HostStep
   {
-    let (records, registration) = (host.records, try HostRegistration(plan).makePlan(host))
-    let history = registration.history
+    let (records, history) = (host.records, host.files.history.adding(host.records))
     let saveHistory: HostStep = [
       .when(history != host.files.history, .save(history)), .keys(.writeDenyLists(plan)),
     ]
@@ -94,8 +93,8 @@ public enum HostAgentJobs {
         ["error": $0.messageWithoutAdvice])
     }
     // The watch event of a registration makes the job decide again.
-    if let step = registration.stepWhileRunning {
-      let register = HostRegistration(plan).perform(step) { .log(.warning, $0) }.recovering {
+    if let step = try HostRegistration(plan).stepWhileRunning(host, done: { .log(.warning, $0) }) {
+      let register = step.recovering {
         guard let rejection = $0 as? HostList.Rejection else { throw $0 }
         return .shutDown(because: rejection.message)
       }

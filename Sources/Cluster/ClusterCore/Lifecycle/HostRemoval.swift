@@ -17,32 +17,40 @@ public struct HostRemoval: Sendable {
   /// Removes a host that is down.
   public func remove(_ name: String) -> HostStep {
     let remove = HostStep.store(.readRecords).then { host in
-      let (hosts, localHost, reports) = (
-        host.allHosts, try plan.requireMembership().host, host.records.reports
-      )
-      host.isAlive = false
-      return HostStep.when(!isForced && name != localHost.name, .checkHeartbeats(of: name)).then {
-        host in
-        let record = try HostRemovalPlan.recordToRemove(
-          named: name, in: hosts, localHost: localHost, isRunning: host.isAlive)
-        return HostStep.store(.listObjects([.persistentVolume, .persistentVolumeClaim])).then {
-          host in
-          let data = UniqueData(
-            claims: host.store.objects.claims(onNode: name),
-            inventory: reports[record.uid]?.inventory ?? HostInventory(),
-            others: hosts.hosts.filter { $0.name != name }.compactMap { reports[$0.uid]?.inventory }
-          )
-          return [
-            Self.remove(record, from: hosts),
-            data.removalWarning(for: name).map { .warn($0) } ?? [],
-          ]
-        }
+      let (hosts, reports) = (host.allHosts, host.records.reports)
+      let record = try hosts.requireRemovableHost(of: name)
+      let observe: HostStep = [.when(!isForced, requireDown(record)), .listClaims]
+      return observe.then { host in
+        let data = UniqueData(
+          claims: host.store.objects.claims(onNode: name),
+          inventory: reports[record.uid]?.inventory ?? HostInventory(),
+          others: hosts.hosts.filter { $0.name != name }.compactMap { reports[$0.uid]?.inventory })
+        return [Self.remove(record, from: hosts), .warn(data.removalWarning(for: name))]
       }
     }
-    let check = HostStep.file(.readAll).check { _ in
-      if name != (try plan.requireMembership().host.name) { try plan.requireControlPlane() }
+    return HostStep.file(.readAll).then { _ in
+      guard name != (try plan.requireMembership().host.name) else {
+        throw CommandError(
+          "cannot remove \(name): it is the local host",
+          advice: "run 'keelson reset' to remove this host")
+      }
+      try plan.requireControlPlane()
+      return .withStore(of: plan, remove)
     }
-    return [check, .withStore(of: plan, remove)]
+  }
+
+  /// A host without the node role sends no heartbeats, so it is asked for its health instead.
+  private func requireDown(_ record: Host) -> HostStep {
+    let isNode = record.roles.contains(.node)
+    let observe: HostStep =
+      isNode ? .checkHeartbeats(of: record.name) : .peer(.fetchHealth(plan, [record]))
+    return observe.check { host in
+      guard isNode ? host.isAlive : host.reports[record.name] != nil else { return }
+      throw CommandError(
+        "cannot remove the host \(record.name): "
+          + (isNode ? "it sent a heartbeat in the last few seconds" : "it still responds"),
+        advice: "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force")
+    }
   }
 
   /// Removes a host, and describes the access that it has lost and the access that it retains.
@@ -72,7 +80,7 @@ public struct HostRemoval: Sendable {
     return [
       removeIfStillAllowed(record),
       notice.recovering { _ in .output("host \(record.name) removed\n") },
-      warnAboutFaultTolerance(without: record, in: hosts),
+      .warn(hosts.faultToleranceWarning(removing: record)),
     ]
   }
 
@@ -83,13 +91,8 @@ public struct HostRemoval: Sendable {
       guard stored.uid == record.uid else {
         throw CommandError("\(record.name) was replaced meanwhile", advice: "see 'keelson hosts'")
       }
-      return .remove(try HostRemovalPlan.requireRemovableHost(record.name, in: host.allHosts))
+      return .remove(try host.allHosts.requireRemovableHost(of: record.name))
     }
-  }
-
-  private static func warnAboutFaultTolerance(without record: Host, in hosts: HostList) -> HostStep
-  {
-    HostRemovalPlan.faultToleranceWarning(removing: record, from: hosts).map { .warn($0) } ?? []
   }
 
   // MARK: - This host
@@ -106,7 +109,7 @@ public struct HostRemoval: Sendable {
         }
         return [
           withOtherMembers(Self.removeIfStillAllowed(record)), removed,
-          Self.warnAboutFaultTolerance(without: record, in: hosts),
+          .warn(hosts.faultToleranceWarning(removing: record)),
         ]
       }
       // The member stops last, because the removal may need its vote.
@@ -117,8 +120,8 @@ public struct HostRemoval: Sendable {
       ]
     }
     let observe = readHosts.check {
-      $0.storedHost = try HostRemovalPlan.recordToRemove(
-        leaving: try plan.requireMembership().host, in: $0.records.hostList)
+      let (local, list) = (try plan.requireMembership().host, $0.records.hostList)
+      $0.storedHost = list.contains(local) ? try list.requireRemovableHost(of: local.name) : nil
     }
     return observe.then { host in
       let checksData = host.storedHost != nil && !isForced && !acceptsDataLoss
@@ -139,8 +142,8 @@ public struct HostRemoval: Sendable {
     // If a restore has dropped this host from the store, it registers again first. The control
     // plane hosts reserve its name until it leaves the cluster.
     let read = HostStep.store(.readRecords).then { host in
-      guard let step = try registration.makePlan(host).registration else { return [] }
-      return registration.perform(step) { _ in .store(.readRecords) }.recovering {
+      let register = try registration.stepIfMissing(host) { _ in .store(.readRecords) }
+      return (register ?? []).recovering {
         guard $0 is HostList.Rejection else { throw $0 }
         return forget
       }
@@ -159,7 +162,7 @@ public struct HostRemoval: Sendable {
     // A worker node cannot list the volumes.
     let readClaims: HostStep =
       plan.roles.isServer
-      ? withOtherMembers(.store(.listObjects([.persistentVolume, .persistentVolumeClaim]))).check {
+      ? withOtherMembers(.listClaims).check {
         $0.response = ["claims": $0.store.objects.claims(onNode: name).json]
       }
       : BootstrapClient(plan).callAnyServer(.registration, ["listsClaims": true])

@@ -32,16 +32,17 @@ extension HostStart {
   /// the cluster does not respond promptly, the host agent does both later.
   private func checkRegistration(of record: Host, in plan: ClusterPlan) -> HostStep {
     let registration = HostRegistration(plan)
-    let check = HostStep.store(.readRecords).then { host in
+    // Two unlisted members could form a quorum, and continue the cluster from before a restore.
+    let requireMember = HostStep.store(.readMembers).check { host in
+      guard host.member(of: record) == nil else { return }
       let servers = host.records.hostList.servers.hosts(with: .controlPlane, excluding: record.name)
-      let step = try registration.makePlan(host).stepAtStart()
-      return [
-        step.map { registration.perform($0) { .report("cluster", $0) } } ?? [],
-        .when(
-          host.files.hasMemberData,
-          HostStep.store(.readMembers).check {
-            try $0.memberPlan(for: record).requireMemberListed(servers: servers)
-          }),
+      throw LifecycleError.memberOutdated(
+        ClusterPlan.Member(of: record).name, server: servers.first?.address)
+    }
+    let check = HostStep.store(.readRecords).then { host in
+      [
+        try registration.stepAtStart(host) { .report("cluster", $0) },
+        .when(host.files.hasMemberData, requireMember),
       ]
     }
     let endpoints = plan.roles.isServer ? plan.otherEndpoints : []
@@ -59,12 +60,11 @@ extension HostStart {
   private func addMember(of record: Host, in plan: ClusterPlan) -> HostStep {
     let name = ClusterPlan.Member(of: record).name
     let add = HostStep.store(.readMembers).then { host in
-      .forEach(host.memberPlan(for: record).additionSteps) {
-        switch $0 {
-        case .remove(let id): .store(.removeMember(id))
-        case .add(let url): .store(.addMember(peerURL: url))
-        }
-      }
+      let add = HostStep.store(
+        .addMember(peerURL: ClusterPlan.Member(of: record).peerURL(at: record.address)))
+      guard let member = host.member(of: record) else { return add }
+      // A member that has lost its data is replaced, because it has lost its Raft votes.
+      return .when(!member.name.isEmpty, [.store(.removeMember(member.id)), add])
     }
     // The store accepts one new member at a time, and another host may be joining.
     let retried = add.retrying(within: .seconds(20), every: .milliseconds(250)).withContext(

@@ -38,29 +38,16 @@ extension HostStart {
 
   private func writeFiles(of plan: ClusterPlan) -> HostStep {
     let members = plan.members.map(\.name)
-    let check = HostStep.process(.read(members)).check { host in
-      guard plan.membership != nil, !members.isEmpty else {
-        throw CommandError(
-          "--force-new-cluster requires a host with the store role in a multi-host cluster",
-          advice: "if every member on a single host has lost its data, run 'keelson restore FILE'")
-      }
-      guard host.running(members).isEmpty else {
-        throw CommandError(
-          "--force-new-cluster requires the store member to be stopped",
-          advice: "run 'keelson down' first")
-      }
-    }
     // A member ignores the position unless its log is damaged there. It forces a new cluster once,
     // and the host agent then rewrites the table without that flag.
     let flags =
       (discardedLogPosition.map { ["--discard-log-from", $0] } ?? [])
       + (change.forcesNewCluster ? ["--force-new-cluster"] : [])
-    let write = HostProcesses.writeFiles { table in
+    return HostProcesses.writeFiles { table in
       for index in table.rows.indices where members.contains(table.rows[index].name) {
         table.rows[index].arguments += flags
       }
     }
-    return [.when(change.forcesNewCluster, check), write]
   }
 
   /// Stops the processes whose flags changed with the user's settings. The supervisor restarts
@@ -111,16 +98,15 @@ extension HostStart {
       return observe.then { host in
         guard host.hasNewProxyVariables(replacesAll: origin == .service || !host.isSupervised)
         else { return [] }
-        return [
-          .file(.write(file, Bytes(host.system.proxyVariables.joined(separator: "\0")))),
-          .when(
-            host.isSupervised && !restarts,
-            [
-              HostProcesses.restart(names),
-              .report(
-                "HTTP proxy", "restarting the node agent and other users of the changed variables"),
-            ]),
+        let contents = ProxyVariables.encode(host.system.proxyVariables)
+        // With the additional separator, the file differs until the restart, which an interrupted
+        // start therefore repeats.
+        let restart: HostStep = [
+          .file(.write(file, Bytes(contents.text + "\0"))), HostProcesses.restart(names),
+          .report(
+            "HTTP proxy", "restarting the node agent and other users of the changed variables"),
         ]
+        return [.when(host.isSupervised && !restarts, restart), .file(.write(file, contents))]
       }
     }
   }
@@ -157,7 +143,7 @@ extension HostStart {
         ready(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")),
       .process(.checkPrivileges),
     ]
-    return steps.recovering { error in Self.showAlarms(of: plan).check { _ in throw error } }
+    return steps.recovering { [Self.showAlarms(of: plan), .fail($0)] }
   }
 
   /// Shows the store's active alarms, which are the likely cause of a failed start.
@@ -266,7 +252,7 @@ extension HostState {
   /// is set, the saved values stay unless `replacesAll` is true, because `sudo` removes them.
   func hasNewProxyVariables(replacesAll: Bool) -> Bool {
     (replacesAll || !system.proxyVariables.isEmpty)
-      && system.proxyVariables != contents.map(ProxyVariables.decode)
+      && ProxyVariables.encode(system.proxyVariables) != contents
   }
 }
 
@@ -279,6 +265,8 @@ public enum ProxyVariables {
   public static func isProxyVariable(_ assignment: String) -> Bool {
     assignment.split(atFirst: "=").map { names.contains(String($0.before)) } ?? false
   }
+
+  static func encode(_ variables: [String]) -> Bytes { Bytes(variables.joined(separator: "\0")) }
 
   public static func decode(_ file: Bytes) -> [String] {
     file.text.split(byte: "\0").filter { !$0.isEmpty }.map(String.init)

@@ -20,7 +20,24 @@ struct HostStartChecks: Sendable {
           "every image pull would fail: \(error)", advice: "fix the file, or delete it")
       },
       .decide { $0.files.plan.map(checkExternalAddress) ?? [] },
+      .when(start.change.forcesNewCluster, .decide(checkNewCluster)),
     ]
+  }
+
+  private func checkNewCluster(_ host: inout HostState) throws -> HostStep {
+    guard let plan = host.files.plan, plan.membership != nil, !plan.members.isEmpty else {
+      throw CommandError(
+        "--force-new-cluster requires a host with the store role in a multi-host cluster",
+        advice: "if every member on a single host has lost its data, run 'keelson restore FILE'")
+    }
+    let members = plan.members.map(\.name)
+    return HostStep.process(.read(members)).check {
+      guard $0.running(members).isEmpty else {
+        throw CommandError(
+          "--force-new-cluster requires the store member to be stopped",
+          advice: "run 'keelson down' first")
+      }
+    }
   }
 
   /// Checks the files that the saved API server flags name. An invalid one is an error if the start

@@ -43,6 +43,8 @@ extension HostStep {
     }
   }
 
+  public static func fail(_ error: any Error) -> HostStep { .decide { _ in throw error } }
+
   public func then(_ decision: @escaping Decision) -> HostStep { [self, .decide(decision)] }
 
   public func check(_ body: @escaping @Sendable (inout HostState) throws -> Void) -> HostStep {
@@ -61,7 +63,7 @@ extension HostStep {
 
   /// Runs `cleanup` after this step, even if it fails.
   public func finally(_ cleanup: HostStep) -> HostStep {
-    [recovering { error in cleanup.check { _ in throw error } }, cleanup]
+    [recovering { [cleanup, .fail($0)] }, cleanup]
   }
 
   /// Replaces a failure with one that has the message "`context`: error".
@@ -128,8 +130,8 @@ extension HostStep {
 
   static func output(_ text: String) -> HostStep { .effect(.message(.output(text))) }
 
-  public static func warn(_ text: String) -> HostStep {
-    .effect(.message(.notice("Warning: " + text)))
+  public static func warn(_ text: String?) -> HostStep {
+    text.map { .effect(.message(.notice("Warning: " + $0))) } ?? []
   }
 
   public static func log(

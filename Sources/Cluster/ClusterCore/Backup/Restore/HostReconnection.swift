@@ -59,7 +59,7 @@ public enum HostReconnection {
       .withStore(of: plan, at: plan.otherEndpoints, .store(.readMembers)),
     ]
     return observe.then { host in
-      guard host.memberPlan(for: record).entry == nil else { return restart }
+      guard host.member(of: record) == nil else { return restart }
       // The servers are fetched again, because the host agent may have saved the old ones
       // meanwhile.
       return [

@@ -31,7 +31,7 @@ extension HostStep {
   /// Updates or removes the host's member. The store rejects a change that would lose quorum.
   private static func changeMember(of current: Host, to desired: Host) -> HostStep {
     HostStep.store(.readMembers).then { host in
-      guard let member = host.memberPlan(for: current).entry else { return [] }
+      guard let member = host.member(of: current) else { return [] }
       let url = ClusterPlan.Member(of: desired).peerURL(at: desired.address)
       let change: HostStep =
         desired.roles.contains(.store)
