@@ -59,12 +59,16 @@ extension HostStart {
 
   private func addMember(of record: Host, in plan: ClusterPlan) -> HostStep {
     let name = ClusterPlan.Member(of: record).name
-    let add = HostStep.store(.readMembers).then { host in
+    // A member that an interrupted command has added may start meanwhile. It has data before it has
+    // a name, so the files are read last.
+    let observe: HostStep = [.store(.readMembers), .file(.readAll)]
+    let add = observe.then { host in
       let add = HostStep.store(
         .addMember(peerURL: ClusterPlan.Member(of: record).peerURL(at: record.address)))
       guard let member = host.member(of: record) else { return add }
       // A member that has lost its data is replaced, because it has lost its Raft votes.
-      return .when(!member.name.isEmpty, [.store(.removeMember(member.id)), add])
+      return .when(
+        !member.name.isEmpty && !host.files.hasMemberData, [.store(.removeMember(member.id)), add])
     }
     // The store accepts one new member at a time, and another host may be joining.
     let retried = add.retrying(within: .seconds(20), every: .milliseconds(250)).withContext(
