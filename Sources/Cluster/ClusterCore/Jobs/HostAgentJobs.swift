@@ -78,6 +78,9 @@ public enum HostAgentJobs {
       && host.records.revision > 0
     return HostStep.withStore(of: plan, isCurrent ? watch : list).check {
       ($0.memory.watchedEndpoints, $0.delay) = (plan.endpoints, .zero)
+    }.recovering {
+      // A command may have renewed the certificates while the clock was wrong.
+      [.when($0 is StoreError, .trigger(.authorities)), .fail($0)]
     }
   }
 

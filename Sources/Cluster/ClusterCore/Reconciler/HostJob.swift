@@ -6,7 +6,7 @@ public enum HostTrigger: Hashable, Sendable {
   case records
   /// The saved list of store and control plane hosts has changed.
   case servers
-  /// The saved CAs have changed, or a rotation may continue.
+  /// The saved CAs have changed, a rotation may continue, or a certificate may be invalid.
   case authorities
   /// Something has changed that the host reports in the store.
   case report

@@ -216,6 +216,15 @@ struct LifecycleRun {
       }
     case (.remove, _), (.retire, _):
       if error.messageWithoutAdvice.hasSuffix(bytes: "not found") { tasks.removeFirst() }
+    case (.rollBack, _):
+      // A host that restarts during an upgrade runs the new version without a copy of the old one.
+      if error.messageWithoutAdvice.hasPrefix(bytes: "nothing to roll back") { tasks.removeFirst() }
+    case (.reconnect, _):
+      if "\(error)".hasSuffix(bytes: "run 'keelson reset', then join again"),
+        let server = expectedHosts(with: .controlPlane).first
+      {
+        tasks[0...0] = [.reset(host), .join(host, through: server, roles: .node, replaces: false)]
+      }
     default: break
     }
   }
