@@ -75,6 +75,20 @@ private struct Conversion {
     #expect(conversion.isUntouched == (node == "n2"))
   }
 
+  @Test func `a volume on a node that is deleted is an obstacle`() throws {
+    let volume: JSONValue = [
+      "apiVersion": "v1", "kind": "PersistentVolume",
+      "metadata": ["name": "data", "annotations": ["keelson.dev/node": "n2"]],
+      "spec": ["claimRef": ["namespace": "default", "name": "data"]], "status": ["phase": "Bound"],
+    ]
+    let key = StoreKey.object(ObjectKey(.persistentVolume, name: "data")).bytes
+    let conversion = try Conversion(objects: [
+      StoredObject(decoding: KeyValue(key: key, value: Bytes(volume.text())))
+    ])
+    #expect(conversion.run().contains("n2 has the volumes of the PVCs default/data"))
+    #expect(conversion.isUntouched)
+  }
+
   @Test(arguments: ["network.checkSupport", "network.preflight", "network.checkAPIPortUnused"])
   func `a failed check stops nothing`(check: String) throws {
     let conversion = try Conversion(failingAt: check)

@@ -76,6 +76,14 @@ extension MembershipHosts {
     #expect(hosts.cluster.store.members.map(\.peerURLs) == [["https://10.0.0.9:2380"]])
   }
 
+  @Test func `one of two members does not move`() throws {
+    let hosts = try Hosts(.replicated)
+    try hosts.cluster.run(up { $0.roles = .node }, on: 2)
+    hosts.restartAgents()
+    hosts.move(1)
+    #expect(hosts.refusal(of: up { $0.address = newAddress }, on: 1).contains("two members"))
+  }
+
   @Test func `a failed preflight check precedes the request to the cluster`() throws {
     let hosts = try Hosts(.small)
     hosts.move(1)
@@ -190,6 +198,41 @@ extension MembershipHosts {
       #expect(hosts[2].files.clusterKey == nil && hosts[2].disk.member == nil, point)
       #expect(hosts.cluster[file: Hosts.directory.kubeconfig, on: 2] == nil, point)
       #expect(hosts[2].processes["h2-store"] == nil && !hosts.hasControlPlaneLabel(2), point)
+    }
+  }
+
+  @Test func `a worker node needs a token`() throws {
+    #expect(try Hosts(.small).refusal(of: up { $0.roles = .all }, on: 1).contains("join token"))
+  }
+
+  @Test(arguments: (1...7).map { HostRoles(rawValue: $0) })
+  func `every change of roles ends in the same state after an interruption`(old: HostRoles) throws {
+    let hosts = try Hosts(.replicated)
+    let (cluster, token) = (hosts.cluster, try hosts.token(.all))
+    try cluster.run(up { $0.roles = old }, on: 2)
+    let start = cluster.world
+    for new in (1...7).map({ HostRoles(rawValue: $0) }) where new != .node || old.contains(.node) {
+      var change = HostChange()
+      (change.roles, change.token, cluster.world) = (new, token, start)
+      let step: HostStep = [.file(.readAll), change.steps]
+      try cluster.run(step, on: 2)
+      let expected = try cluster.plan(2)
+      let lasting = [
+        "store.commit", "store.removeMember", "peer.call", "file.write", "file.remove",
+      ]
+      for (index, name) in cluster.names.dropLast().enumerated() where lasting.contains(name) {
+        let point: Comment = "to \(new), killed after effect \(index), \(name)"
+        cluster.world = start
+        _ = try? cluster.run(step, on: 2, killedAfter: index + 1)
+        // Once the plan is saved, a start without flags finishes the change.
+        let isSaved = try cluster.plan(2).roles == new
+        try cluster.run(isSaved ? [.file(.readAll), HostChange().steps] : step, on: 2)
+        #expect(try cluster.plan(2).membership?.host == expected.membership?.host, point)
+        #expect(try hosts.record(2).roles == new && expected.roles == new, point)
+        #expect(new.contains(.controlPlane) || hosts[2].files.clusterKey == nil, point)
+        #expect(new.contains(.store) || hosts[2].disk.member == nil, point)
+        #expect(new.contains(.node) || hosts[2].processes["h2"] == nil, point)
+      }
     }
   }
 

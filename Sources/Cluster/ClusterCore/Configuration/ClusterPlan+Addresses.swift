@@ -37,14 +37,14 @@ extension ClusterPlan {
     membership.map { $0.servers.hosts(with: role, excluding: $0.host.name) } ?? []
   }
 
-  var reservedAddresses: ReservedAddresses {
+  /// The addresses that no host may have: those of the API, of pods and of Services.
+  var reservedAddresses: [IPv4Range] {
     let names = (membership?.apiNames ?? []).map { IPv4Address($0) }
     let hostAddress = membership?.host.address
     // Exclude this host's own address, which a user may have listed in --tls-san.
     let api = (names + [membership?.apiAddress]).compactMap(\.self).filter { $0 != hostAddress }
-    return ReservedAddresses(
-      api.map { IPv4Range($0, prefixLength: 32) }
-        + [nodeSettings.clusterRange, network.serviceRange])
+    return api.map { IPv4Range($0, prefixLength: 32) }
+      + [nodeSettings.clusterRange, network.serviceRange]
   }
 
   /// Returns a plan whose requests go to the control plane host at `address`.

@@ -1,20 +1,9 @@
-public import Base
-
-/// The addresses that no host may have: those of the API, of pods and of Services.
-public struct ReservedAddresses: Hashable, Sendable {
-  private let ranges: [IPv4Range]
-
-  public init(_ ranges: [IPv4Range] = []) {
-    self.ranges = ranges
-  }
-
-  func contains(_ address: IPv4Address) -> Bool { ranges.contains { $0.contains(address) } }
-}
+import Base
 
 extension HostList {
   /// Returns a host's record with the address and roles of `desired`. The caller has authorized the
   /// request. No other field can change, so a host cannot take another's name or pod range.
-  public func hostRecord(changedTo desired: Host, reserved: ReservedAddresses)
+  func hostRecord(changedTo desired: Host, reserved: [IPv4Range])
     throws(HostChangeError) -> Host
   {
     guard var record = self[desired.name], record.uid == desired.uid else {
@@ -34,11 +23,31 @@ extension HostList {
     return record
   }
 
-  func checkAddress(of host: Host, reserved: ReservedAddresses) throws(HostChangeError) {
+  func checkAddress(of host: Host, reserved: [IPv4Range]) throws(HostChangeError) {
     if let validationError = host.validationError { throw .invalid(validationError) }
     if let other = hosts.first(where: { $0.address == host.address && $0.name != host.name }) {
       throw .addressInUse(host.address, by: other.name)
     }
-    if reserved.contains(host.address) { throw .addressReserved(host.address) }
+    if reserved.covers(host.address) { throw .addressReserved(host.address) }
+  }
+}
+
+extension [IPv4Range] {
+  func covers(_ address: IPv4Address) -> Bool { contains { $0.contains(address) } }
+}
+
+extension Host {
+  /// How a host's own settings differ from its record in the store.
+  public enum RecordMismatch: Hashable, Sendable {
+    /// The store was restored from a backup, or was down during the change.
+    case recordOutdated
+    /// A change has reached the store but not the host's settings.
+    case addressChanging, rolesChanging
+  }
+
+  public func mismatch(with record: Host) -> RecordMismatch? {
+    if (record.address, record.roles) == (address, roles) { return nil }
+    if record.generation <= generation { return .recordOutdated }
+    return record.roles == roles ? .addressChanging : .rolesChanging
   }
 }

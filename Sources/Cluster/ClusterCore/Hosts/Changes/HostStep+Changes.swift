@@ -13,9 +13,8 @@ extension HostStep {
       guard let current = host.records.hostList[desired.name] else {
         throw HostChangeError.notRegistered(desired.name)
       }
-      let (dropped, added) = (
-        current.roles.subtracting(desired.roles), desired.roles.subtracting(current.roles)
-      )
+      let dropped = current.roles.subtracting(desired.roles)
+      let added = desired.roles.subtracting(current.roles)
       // With a newer generation, the host made this change earlier, and a restore has reverted it.
       let isNew = desired.generation <= current.generation
       return [
@@ -55,13 +54,10 @@ extension HostStep {
 
   private static func requireUnused(node: String) -> HostStep {
     HostStep.store(.listObjects([.persistentVolume, .pod])).check { host in
-      let (claims, pods) = (
-        host.store.objects.claims(onNode: node), host.store.objects.evictablePods(onNode: node)
-      )
+      let claims = host.store.objects.claims(onNode: node)
       guard claims.isEmpty else { throw HostChangeError.volumesInUse(claims) }
-      guard pods.isEmpty else {
-        throw HostChangeError.podsRunning(node: node, pods.map(\.namespacedName))
-      }
+      let pods = host.store.objects.evictablePods(onNode: node).map(\.namespacedName)
+      guard pods.isEmpty else { throw HostChangeError.podsRunning(node: node, pods) }
     }
   }
 }
