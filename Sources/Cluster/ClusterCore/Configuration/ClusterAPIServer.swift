@@ -11,10 +11,10 @@ public struct ClusterAPIServer: Hashable, JSONRecord {
   public var name: String { "apiserver-\(number)" }
   public var url: String { "https://127.0.0.1:\(port)" }
 
-  public static func defaultPort(_ number: Int) -> UInt16 { UInt16(6443 + number - 1) }
+  public static let first = numbered(1)
 
-  /// The first server, with its default port.
-  public static let first = ClusterAPIServer(number: 1, port: defaultPort(1))
+  /// Returns a server with its default port.
+  static func numbered(_ number: Int) -> Self { Self(number: number, port: UInt16(6442 + number)) }
 
   public static let jsonDefaults = ClusterAPIServer(number: 1, port: 0)
   public static let jsonMembers: Members = [

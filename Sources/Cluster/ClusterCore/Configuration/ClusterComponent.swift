@@ -10,18 +10,15 @@ public struct ClusterComponent: Hashable, JSONRecord {
   public enum Role: String, CaseIterable, JSONRepresentable {
     case controllerManager = "controller-manager"
     case scheduler
-
-    /// The Kubernetes default port of the role.
-    fileprivate var metricsPort: UInt16 {
-      switch self {
-      case .controllerManager: 10_257
-      case .scheduler: 10_259
-      }
-    }
   }
 
-  /// The number of replicas of each role: one leader and one standby.
-  static let replicaCount = 2
+  /// The replicas of each role: one leader and one standby.
+  private static let replicas = 1...2
+
+  /// Every replica of every role, with its default port.
+  static let all = Role.allCases.flatMap { role in
+    replicas.map { Self(role: role, number: $0, metricsPort: defaultPort(role, $0)) }
+  }
 
   /// The process name, such as `scheduler-1`, which is also the CN of its certificate.
   public var name: String { "\(role.rawValue)-\(number)" }
@@ -31,15 +28,15 @@ public struct ClusterComponent: Hashable, JSONRecord {
     ClusterComponent(role: role, number: 1, metricsPort: defaultPort(role, 1))
   }
 
-  /// Returns the preferred metrics port of replica `number`.
+  /// Returns the preferred metrics port of a replica. The first has the Kubernetes default.
   public static func defaultPort(_ role: Role, _ number: Int) -> UInt16 {
-    role.metricsPort + UInt16(10 * (number - 1))
+    (role == .scheduler ? 10_259 : 10_257) + UInt16(10 * (number - 1))
   }
 
   public static let jsonDefaults = ClusterComponent(role: .scheduler, number: 1, metricsPort: 0)
   public static let jsonMembers: Members = [
     .required("role", \.role),
-    .required("number", \.number) { (1...replicaCount).contains($0) ? $0 : nil },
+    .required("number", \.number) { replicas.contains($0) ? $0 : nil },
     .required("metricsPort", \.metricsPort),
   ]
 }

@@ -27,8 +27,6 @@ public struct ClusterDirectory: Hashable, Sendable {
     path = resolvedPath
   }
 
-  public static let schedulerFileName = "/scheduler.yaml"
-
   public var clusterFile: String { path + "/cluster.json" }
   public var serversFile: String { path + "/servers.json" }
   /// A file that exists if `keelson reset` retained data. Only then may `reset --purge` delete it.
@@ -48,7 +46,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var history: String { path + "/history" }
   public var addOns: String { path + "/addons" }
   public var registriesFile: String { path + "/registries.yaml" }
-  public var schedulerFile: String { path + Self.schedulerFileName }
+  public var schedulerFile: String { path + "/scheduler.yaml" }
   public var pki: String { path + "/pki" }
   public var logs: String { path + "/logs" }
   public var run: String { path + "/run" }
@@ -89,9 +87,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public func dataPath(of member: String) -> String { "\(path)/store/\(member)" }
   public func nodePath(_ name: String) -> String { "\(path)/nodes/\(name)" }
   /// The file that identifies the node agent's process while it has a session with the store.
-  public func sessionFile(of node: String) -> String {
-    nodePath(node) + "/session"
-  }
+  public func sessionFile(of node: String) -> String { nodePath(node) + "/session" }
   public func logFile(of process: String) -> String { "\(logs)/\(process).log" }
   /// The PID file of a process, which holds its PID, start time and boot ID.
   public func pidFile(of process: String) -> String { "\(run)/\(process).pid" }
@@ -113,7 +109,5 @@ public struct ClusterDirectory: Hashable, Sendable {
   /// The path of a certificate by name, such as `clients/root`.
   public func certificateFile(_ name: String) -> String { "\(pki)/\(name).crt" }
   public func privateKeyFile(_ name: String) -> String { "\(pki)/\(name).key" }
-
   public func publicKeyFile(_ name: String) -> String { "\(pki)/\(name).pub" }
-
 }

@@ -129,10 +129,12 @@ public struct ClusterPlan: Hashable, Sendable {
   }
 
   public mutating func activateAllProcesses() {
-    guard let inactive else { return }
-    (nodes, apiServers) = (inactive.nodes, inactive.apiServers)
-    self.inactive = nil
+    (nodes, apiServers, inactive) = (allNodes, allAPIServers, nil)
   }
+
+  /// The nodes and API servers, including the inactive ones.
+  var allNodes: [String] { inactive?.nodes ?? nodes }
+  var allAPIServers: [ClusterAPIServer] { inactive?.apiServers ?? apiServers }
 
   var hasNodePorts: Bool { !hasSingleCA && members.allSatisfy { $0.nodePort != nil } }
 
@@ -149,13 +151,11 @@ public struct ClusterPlan: Hashable, Sendable {
 
   public var encoded: Bytes {
     let fitsFirstFormat = membership == nil && !hasSingleCA && !hasStaticPods && network.ipv6 == nil
-    var object = JSONObject()
-    object["format"] = .string(Self.formats[fitsFirstFormat ? 0 : 1])
-    object["members"] = .array(members.map(\.json))
-    // Stored format: the lists include the inactive nodes and API servers.
-    object["nodes"] = .strings(inactive?.nodes ?? nodes)
-    object["components"] = .array(components.map(\.json))
-    object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
+    let processes: JSONValue = [
+      "format": .string(Self.formats[fitsFirstFormat ? 0 : 1]), "members": members.json,
+      "nodes": allNodes.json, "components": components.json, "apiServers": allAPIServers.json,
+    ]
+    var object = processes.object ?? JSONObject()
     if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
     // After a rollback, this keeps a purge from deleting every file in the directory.
@@ -175,10 +175,8 @@ public struct ClusterPlan: Hashable, Sendable {
     ]
   }
 
-  public init(token: String, members: [Member], nodes: [String]) {
-    self.token = token
-    self.members = members
-    self.nodes = nodes
+  public init(token: String = "", members: [Member] = [], nodes: [String] = []) {
+    (self.token, self.members, self.nodes) = (token, members, nodes)
   }
 
   public init(decoding bytes: Bytes) throws(ClusterFileError) {
@@ -187,11 +185,9 @@ public struct ClusterPlan: Hashable, Sendable {
       throw .invalid(field: "format")
     }
     try self.init(settings: value)
-    members = try Self.decodeList("members", in: value, Member.decode)
-    components = try Self.decodeList("components", in: value, ClusterComponent.decode)
-    apiServers = try Self.decodeList("apiServers", in: value, ClusterAPIServer.decode)
-    nodes = try Self.decodeList("nodes", in: value) { $0.string }
-    membership = try Self.decodeField("membership", in: value, HostMembership.init)
+    (members, nodes) = (try value.list("members"), try value.list("nodes"))
+    (components, apiServers) = (try value.list("components"), try value.list("apiServers"))
+    membership = try value.field("membership", HostMembership.init)
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
@@ -202,37 +198,16 @@ public struct ClusterPlan: Hashable, Sendable {
   /// Creates a plan without processes from the format of `settings`.
   public init(settings value: JSONValue) throws(ClusterFileError) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
-    self.init(token: token, members: [], nodes: [])
-    nodeSettings =
-      try Self.decodeField("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
-    network = try Self.decodeField("network", in: value, NetworkPlan.init) ?? network
-    certificateValidity =
-      try Self.decodeField("certificateTerms", in: value, CertificateValidity.init)
-      ?? certificateValidity
+    self.init(token: token)
+    nodeSettings = try value.field("nodeSettings", NodeSettings.decode) ?? nodeSettings
+    network = try value.field("network", { NetworkPlan($0) }) ?? network
+    certificateValidity = try value.field("certificateTerms", { .init($0) }) ?? certificateValidity
     hasSingleCA = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
     isStoreCluster = value["isStoreCluster"]?.bool == true
-    apiServerFlags = try Self.decodeList("apiServerFlags", in: value) { $0.string }
+    apiServerFlags = try value.list("apiServerFlags")
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
     controllerFlags = value["controllerFlags"].flatMap([String: String].decode) ?? [:]
-  }
-
-  /// Returns nil for a field that the stored file lacks.
-  private static func decodeField<Value>(
-    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(ClusterFileError) -> Value? {
-    guard let stored = value[name] else { return nil }
-    guard let decoded = decode(stored) else { throw .invalid(field: name) }
-    return decoded
-  }
-
-  private static func decodeList<Value>(
-    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
-  ) throws(ClusterFileError) -> [Value] {
-    let stored = value[name]?.array ?? []
-    let decoded = stored.compactMap(decode)
-    guard decoded.count == stored.count else { throw .invalid(field: name) }
-    return decoded
   }
 
   /// Reads the plan that an earlier `up`, `init` or `join` saved. Returns nil if there is none.
@@ -250,6 +225,24 @@ public struct ClusterPlan: Hashable, Sendable {
       plan.membership?.servers = servers
     }
     return plan
+  }
+}
+
+extension JSONValue {
+  /// Returns nil for a field that the stored file lacks.
+  fileprivate func field<Value>(_ name: String, _ decode: (JSONValue) -> Value?)
+    throws(ClusterFileError) -> Value?
+  {
+    guard let stored = self[name] else { return nil }
+    guard let decoded = decode(stored) else { throw .invalid(field: name) }
+    return decoded
+  }
+
+  fileprivate func list<Item: JSONRepresentable>(_ name: String) throws(ClusterFileError) -> [Item]
+  {
+    let items = (self[name]?.array ?? []).map(Item.decode)
+    guard items.allSatisfy({ $0 != nil }) else { throw .invalid(field: name) }
+    return items.compactMap(\.self)
   }
 }
 

@@ -66,7 +66,6 @@ public struct HostFiles: Sendable {
 extension Bytes {
   /// Nil if the bytes are not JSON.
   public var json: JSONValue? { try? JSONValue(parsing: self) }
-
 }
 
 // MARK: - Saving
@@ -93,9 +92,7 @@ extension HostStep {
 
   static func updateConflict(
     _ change: @escaping @Sendable (inout RestoreConflict, WallTime) -> Void
-  )
-    -> HostStep
-  {
+  ) -> HostStep {
     let update = HostStep.file(.readAll).then { host in
       var conflict = host.files.conflict
       change(&conflict, host.now)

@@ -25,15 +25,11 @@ public struct HostMembership: Hashable, Sendable {
       self.address = address
       self.network = network
     }
-
-    public var json: JSONValue {
-      ["address": .string("\(address)"), "network": .string("\(network)")]
-    }
   }
 
   public static let hostAgentName = "keeper"
   /// All hosts use the same ports, which match the etcd and Kubernetes defaults where those exist.
-  public static let apiPort: UInt16 = 6443
+  public static let apiPort = ClusterAPIServer.first.port
   public static let hostAgentPort: UInt16 = 6444
   public static let agentPort: UInt16 = 10_250
 
@@ -49,12 +45,12 @@ public struct HostMembership: Hashable, Sendable {
 
   public init?(_ json: JSONValue) {
     guard let host = Host(json["host"]), let servers = HostList(json["servers"]),
-      let network = json["hostNetwork"]?.string.flatMap({ IPv4Range($0) })
+      let network = json["hostNetwork"].flatMap(IPv4Range.decode)
     else { return nil }
     self.init(host: host, hostNetwork: network)
     self.servers = servers
     if let address = json["ipv6"]?["address"]?.string.flatMap({ IPAddress($0) }),
-      let network = json["ipv6"]?["network"]?.string.flatMap({ IPRange($0) })
+      let network = json["ipv6"]?["network"].flatMap(IPRange.decode)
     {
       ipv6 = IPv6Interface(address: address, network: network)
     }
@@ -64,22 +60,21 @@ public struct HostMembership: Hashable, Sendable {
 
   public var json: JSONValue {
     [
-      "host": host.json, "hostNetwork": .string("\(hostNetwork)"), "api": api,
-      "servers": servers.json, "ipv6": ipv6?.json ?? .null,
+      "host": host.json, "hostNetwork": hostNetwork.json, "api": api,
+      "servers": servers.json,
+      "ipv6": ipv6.map { ["address": .string("\($0.address)"), "network": $0.network.json] }
+        ?? .null,
       "externalAddress": externalAddress.map { .string($0?.description ?? "none") } ?? .null,
     ]
   }
 
   /// The API server settings, which all hosts share.
-  public var api: JSONValue {
-    ["address": apiAddress.json, "names": apiNames.json]
-  }
+  public var api: JSONValue { ["address": apiAddress.json, "names": apiNames.json] }
 
   public mutating func updateAPISettings(api: JSONValue?) {
     apiAddress = api?["address"]?.string.flatMap { IPv4Address($0) }
     apiNames = (api?["names"]?.array ?? []).compactMap(\.string)
   }
-
 }
 
 extension ClusterPlan {
@@ -90,10 +85,8 @@ extension ClusterPlan {
     self.membership = membership
     members = host.roles.contains(.store) ? [Member(of: host, hasNodePort: !hasSingleCA)] : []
     nodes = host.roles.contains(.node) ? [host.name] : []
-    apiServers = isControlPlane ? [ClusterAPIServer(number: 1, port: HostMembership.apiPort)] : []
-    components = (isControlPlane ? ClusterComponent.Role.allCases : []).map {
-      ClusterComponent(role: $0, number: 1, metricsPort: ClusterComponent.defaultPort($0, 1))
-    }
+    apiServers = isControlPlane ? [.first] : []
+    components = (isControlPlane ? ClusterComponent.Role.allCases : []).map(ClusterComponent.first)
   }
 
   public func requireMembership() throws -> HostMembership {

@@ -6,60 +6,54 @@ public struct ClusterPlanner: Sendable {
   public let options: ClusterOptions
   let earlier: ClusterPlan?
 
-  private static let defaultMemberCount = 3
+  private var memberIndices: Range<Int> { 0..<(options.members ?? 3) }
+  private var apiServers: [ClusterAPIServer] {
+    (1...max(1, options.apiServers ?? 1)).map(ClusterAPIServer.numbered)
+  }
 
   public var steps: HostStep {
     let observe = HostStep.decide { host in
-      var ports = Array(earlier?.ports ?? []) + (earlier?.inactive?.apiServers.map(\.port) ?? [])
-      if earlier?.membership == nil { ports += preferredPorts }
-      var inspected = earlier ?? ClusterPlan(token: "", members: [], nodes: [])
+      var inspected = earlier ?? ClusterPlan()
       inspected.activateAllProcesses()
+      let ports = Array(inspected.ports) + (inspected.membership == nil ? preferredPorts : [])
       return [
         .process(.read(earlier.map { host.table(of: $0).rows.map(\.name) } ?? [])),
         .process(.readPods(earlier?.nodes ?? [])), .network(.probePorts(ports)),
         .network(.inspect(inspected)), .keys(.generateNonce),
       ]
     }
-    // The cluster's own processes replace the sidecars, which frees their ports.
-    let replacesSidecars = earlier?.isStoreOnly == true && !options.isStoreOnly
-    let removeSidecars: HostStep =
-      earlier.map { [HostStop($0).removeSidecars(becomesCluster: true), observe] } ?? []
-    return [
-      observe.check { try validate($0) }, .when(replacesSidecars, removeSidecars), .decide(plan),
-    ]
-  }
-
-  private var plan: HostStep.Decision {
-    { host in
-      guard !options.isStoreOnly else { return try planStore(host) }
-      let plan = try planCluster(host)
+    var prepare = observe.check { try validate($0) }
+    if let earlier, earlier.isStoreOnly, !options.isStoreOnly {
+      // The cluster's own processes replace the sidecars, which frees their ports.
+      prepare = [prepare, HostStop(earlier).removeSidecars(becomesCluster: true), observe]
+    }
+    return prepare.then { host in
+      var plan = try earlier ?? newStorePlan(host)
+      guard !options.isStoreOnly else {
+        try planStore(&plan, host)
+        return [.save(plan), report(plan)]
+      }
+      try planCluster(&plan, host)
+      let network = NetworkPlanner(options: options, earlier: earlier, save: { .save($0) })
       return [
         .when(plan.roles.contains(.node), .report("runtime", runtimeText(of: plan, host))),
-        NetworkPlanner(options: options, earlier: earlier, save: { .save($0) }).setUp(plan) {
-          report($0)
-        },
+        network.setUp(plan) { report($0) },
       ]
     }
   }
 
   private var preferredPorts: [UInt16] {
-    var ports: [UInt16] = earlier?.members.map { $0.peerPort &+ 1 } ?? []
-    for index in 0..<(options.members ?? Self.defaultMemberCount) {
-      let first = ClusterPlan.defaultPorts(index).client
-      ports += first...first + 2
+    let nodePorts = earlier?.members.map { $0.peerPort &+ 1 } ?? []
+    let memberPorts = memberIndices.map { ClusterPlan.defaultPorts($0).client }.flatMap {
+      $0...$0 + 2
     }
-    ports += (1...max(1, options.apiServers ?? 1)).map(ClusterAPIServer.defaultPort)
-    for role in ClusterComponent.Role.allCases {
-      ports += (1...ClusterComponent.replicaCount).map { ClusterComponent.defaultPort(role, $0) }
-    }
-    return ports
+    return nodePorts + memberPorts + apiServers.map(\.port)
+      + ClusterComponent.all.map(\.metricsPort)
   }
 
   // MARK: - Planning
 
-  private func planStore(_ host: HostState) throws -> HostStep {
-    var ports = FreePorts(host)
-    var plan = try earlier ?? newStorePlan(&ports, host)
+  private func planStore(_ plan: inout ClusterPlan, _ host: HostState) throws {
     let isStopped =
       !host.isSupervised && host.processes.isEmpty && host.remainingProcesses.isEmpty
       && !(plan.network.isOn && host.network.exists)
@@ -71,13 +65,10 @@ public struct ClusterPlanner: Sendable {
     }
     plan.reduceToStoreOnly()
     try options.apply(to: &plan)
-    try addNodePorts(to: &plan, &ports, host)
-    return [.save(plan), report(plan)]
+    try addNodePorts(to: &plan, host)
   }
 
-  private func planCluster(_ host: HostState) throws -> ClusterPlan {
-    var ports = FreePorts(host)
-    var plan = try earlier ?? newStorePlan(&ports, host)
+  private func planCluster(_ plan: inout ClusterPlan, _ host: HostState) throws {
     if plan.isStoreOnly {
       let isFirstUp = plan.isStandaloneStore
       plan.activateAllProcesses()
@@ -88,28 +79,24 @@ public struct ClusterPlanner: Sendable {
       }
     }
     try options.apply(to: &plan)
-    guard plan.membership == nil else { return plan }
-    if let nodes = options.nodes { plan.grow(toNodes: nodes) }
-    try addNodePorts(to: &plan, &ports, host)
-    for role in ClusterComponent.Role.allCases {
-      for number in 1...ClusterComponent.replicaCount
-      where !plan.components.contains(where: { $0.role == role && $0.number == number }) {
-        let port = try ports.take(ClusterComponent.defaultPort(role, number), beside: plan)
-        plan.components.append(ClusterComponent(role: role, number: number, metricsPort: port))
-      }
+    guard plan.membership == nil else { return }
+    plan.grow(toNodes: options.nodes ?? 0)
+    try addNodePorts(to: &plan, host)
+    for var component in ClusterComponent.all
+    where !plan.components.map(\.name).contains(component.name) {
+      component.metricsPort = try freePort(component.metricsPort, beside: plan, host)
+      plan.components.append(component)
     }
-    for number in 1...max(1, options.apiServers ?? 1)
-    where !plan.apiServers.contains(where: { $0.number == number }) {
-      let port = try ports.take(ClusterAPIServer.defaultPort(number), beside: plan)
-      plan.apiServers.append(ClusterAPIServer(number: number, port: port))
+    for var server in apiServers where !plan.apiServers.map(\.name).contains(server.name) {
+      server.port = try freePort(server.port, beside: plan, host)
+      plan.apiServers.append(server)
     }
-    return plan
   }
 
-  private func newStorePlan(_ ports: inout FreePorts, _ host: HostState) throws -> ClusterPlan {
-    var plan = ClusterPlan(token: "keelson-" + host.nonce.prefix(16), members: [], nodes: [])
-    for index in 0..<(options.members ?? Self.defaultMemberCount) {
-      let port = try ports.take(ClusterPlan.defaultPorts(index).client, count: 2, beside: plan)
+  private func newStorePlan(_ host: HostState) throws -> ClusterPlan {
+    var plan = ClusterPlan(token: "keelson-" + host.nonce.prefix(16))
+    for index in memberIndices {
+      let port = try freePort(ClusterPlan.defaultPorts(index).client, count: 2, beside: plan, host)
       plan.members.append(
         .init(name: ClusterPlan.memberName(index), clientPort: port, peerPort: port + 1))
     }
@@ -119,62 +106,50 @@ public struct ClusterPlanner: Sendable {
 
   /// Assigns each member its port for nodes. Stored format: `cluster.json` may lack the ports. They
   /// are added only after the cluster has been stopped.
-  private func addNodePorts(to plan: inout ClusterPlan, _ ports: inout FreePorts, _ host: HostState)
-    throws
-  {
+  private func addNodePorts(to plan: inout ClusterPlan, _ host: HostState) throws {
     guard !plan.hasNodePorts, !plan.hasSingleCA, !host.isSupervised,
       host.running(plan.members.map(\.name)).isEmpty
     else { return }
-    for index in plan.members.indices {
-      plan.members[index].nodePort = try ports.take(plan.members[index].peerPort &+ 1, beside: plan)
+    for (index, member) in plan.members.enumerated() {
+      plan.members[index].nodePort = try freePort(member.peerPort &+ 1, beside: plan, host)
     }
   }
 
-  /// The ports that a plan can get.
-  private struct FreePorts {
-    private let used: Set<UInt16>
-    private var spare: [UInt16]
-
-    init(_ host: HostState) {
-      used = host.network.usedPorts
-      spare = host.network.sparePorts
-    }
-
-    /// Returns the first of `count` consecutive free ports.
-    mutating func take(_ preferred: UInt16, count: UInt16 = 1, beside plan: ClusterPlan) throws
-      -> UInt16
-    {
-      var port = preferred
-      while !used.union(plan.ports).isDisjoint(with: (0..<count).map { port &+ $0 }) {
-        guard let next = spare.popLast() else {
-          throw CommandError(
-            "cannot find two consecutive free ports for the cluster between 20000 and 29000",
-            advice: "stop some of the processes that use ports in this range")
-        }
-        port = next
-      }
+  /// Returns the first of `count` consecutive ports that neither the host nor the plan uses.
+  private func freePort(
+    _ preferred: UInt16, count: UInt16 = 1, beside plan: ClusterPlan, _ host: HostState
+  ) throws -> UInt16 {
+    let used = host.network.usedPorts.union(plan.ports)
+    for port in [preferred] + host.network.sparePorts.reversed()
+    where used.isDisjoint(with: (0..<count).map { port &+ $0 }) {
       return port
     }
+    throw CommandError(
+      "cannot find two consecutive free ports for the cluster between 20000 and 29000",
+      advice: "stop some of the processes that use ports in this range")
   }
 
   // MARK: - Validation
 
   private func validate(_ host: HostState) throws {
-    if let earlier {
-      try validateOptions(against: earlier, host)
+    if var earlier {
+      try checkFixedOptions(of: earlier, host)
       try requireEffectiveOptions(for: earlier)
-      try checkPorts(of: earlier, host)
+      if options.isStoreOnly { earlier.reduceToStoreOnly() }
+      if !host.isSupervised { try requireFree(earlier.listeners, host) }
     }
     let hasAPINames = !options.lists[.apiNames].isEmpty
-    guard !hasAPINames && options.externalAddress == nil || earlier?.membership != nil else {
-      throw CommandError(
-        "--\(hasAPINames ? "tls-san" : "external-address") requires a multi-host cluster (keelson init): "
-          + "a single-host cluster is not reachable from other hosts")
-    }
+    guard earlier?.membership == nil, hasAPINames || options.externalAddress != nil else { return }
+    throw CommandError(
+      "--\(hasAPINames ? "tls-san" : "external-address") requires a multi-host cluster "
+        + "(keelson init): a single-host cluster is not reachable from other hosts")
   }
 
-  private func validateOptions(against plan: ClusterPlan, _ host: HostState) throws {
-    let directory = host.directory
+  private static let omitAdvice = "omit the flag, or choose another --dir"
+
+  /// Throws if a flag would change what the existing cluster depends on.
+  private func checkFixedOptions(of plan: ClusterPlan, _ host: HostState) throws {
+    let cluster = "the cluster in \(host.directory.path)"
     if plan.membership != nil, let flag = options.clusterWideFlag {
       throw CommandError(
         "--\(flag) is a cluster-wide option and cannot be used on an individual host "
@@ -187,67 +162,52 @@ public struct ClusterPlanner: Sendable {
     ]
     for (flag, requested, current) in fixed where requested == !current {
       throw CommandError(
-        "--\(flag) cannot be changed: it was set when the cluster in \(directory.path) was created",
-        advice: "omit the flag, or choose another --dir")
+        "--\(flag) cannot be changed: it was set when \(cluster) was created",
+        advice: Self.omitAdvice)
     }
     if let members = options.members, members != plan.members.count {
       throw CommandError(
         "--members cannot be changed from \(plan.members.count) to \(members): the number of "
-          + "store members was set when the cluster in \(directory.path) was created",
+          + "store members was set when \(cluster) was created",
         advice: "omit --members, or choose another --dir")
     }
     let current = plan.nodeSettings.clusterRange
-    if let range = options.podRanges?.v4, range != current, !plan.isStoreOnly,
-      host.isSupervised
-    {
+    if let range = options.podRanges?.v4, range != current, !plan.isStoreOnly, host.isSupervised {
       throw CommandError(
-        "cannot change --cluster-cidr (currently \(current)) while the cluster in "
-          + "\(directory.path) is running", advice: "run 'keelson down' first")
+        "cannot change --cluster-cidr (currently \(current)) while \(cluster) is running",
+        advice: "run 'keelson down' first")
     }
     var changed = plan
     try options.apply(to: &changed)
-    guard zip(plan.serviceRanges, changed.serviceRanges).contains(where: !=),
-      host.files.hasMemberData,
-      !plan.isStandaloneStore
-    else { return }
-    throw CommandError(
-      "--service-cidr cannot be changed from \(plan.serviceRanges.commaList), because the Services of "
-        + "the cluster in \(directory.path) have their addresses from it",
-      advice: "omit the flag, or choose another --dir")
+    let hasServices = host.files.hasMemberData && !plan.isStandaloneStore
+    if hasServices, zip(plan.serviceRanges, changed.serviceRanges).contains(where: !=) {
+      throw CommandError(
+        "--service-cidr cannot be changed from \(plan.serviceRanges.commaList), because the "
+          + "Services of \(cluster) have their addresses from it", advice: Self.omitAdvice)
+    }
   }
 
   /// Throws if a flag would have no effect on this host.
   private func requireEffectiveOptions(for plan: ClusterPlan) throws {
-    guard plan.membership == nil else {
-      for (flag, roles) in options.flagsForRoles.sorted(by: { $0.key < $1.key })
-      where plan.roles.isDisjoint(with: roles) {
-        throw CommandError(
-          "--\(flag) has no effect on this host, which has only the roles \(plan.roles)",
-          advice: "run the command on a host with one of the roles \(roles)")
-      }
-      return
+    for (flag, roles) in options.flagsForRoles.sorted(by: { $0.key < $1.key })
+    where plan.membership != nil && plan.roles.isDisjoint(with: roles) {
+      throw CommandError(
+        "--\(flag) has no effect on this host, which has only the roles \(plan.roles)",
+        advice: "run the command on a host with one of the roles \(roles)")
     }
-    var full = plan
-    full.activateAllProcesses()
+    guard plan.membership == nil else { return }
     let counts = [
-      ("nodes", options.requestedCounts.nodes, full.nodes.count),
-      ("api-servers", options.requestedCounts.apiServers, full.apiServers.count),
+      ("nodes", options.requestedCounts.nodes, plan.allNodes.count),
+      ("api-servers", options.requestedCounts.apiServers, plan.allAPIServers.count),
     ]
     for case (let flag, let requested?, let current) in counts where requested < current {
       throw CommandError(
-        "--\(flag) cannot be decreased from \(current) to \(requested)",
-        advice: "omit the flag, or choose another --dir")
+        "--\(flag) cannot be decreased from \(current) to \(requested)", advice: Self.omitAdvice)
     }
   }
 
   /// Throws if a planned port is in use. Other ports cannot be chosen, because the members' data
   /// and the kubeconfigs record them.
-  private func checkPorts(of plan: ClusterPlan, _ host: HostState) throws {
-    var started = plan
-    if options.isStoreOnly { started.reduceToStoreOnly() }
-    if !host.isSupervised { try requireFree(started.listeners, host) }
-  }
-
   private func requireFree(_ listeners: [(process: String, port: UInt16)], _ host: HostState) throws
   {
     for (name, port) in listeners
@@ -270,16 +230,12 @@ public struct ClusterPlanner: Sendable {
   }
 
   private func report(_ plan: ClusterPlan) -> HostStep {
-    .report("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
-  }
-
-  private func describe(_ plan: ClusterPlan) -> String {
-    if let host = plan.membership?.host {
-      return "\(host.name) at \(host.address) with the roles \(host.roles)"
-    }
-    let ports = plan.members.map { "\($0.clientPort)" }.joined(separator: ", ")
-    let nodes = plan.nodes.isEmpty ? "none" : plan.nodes.joined(separator: ", ")
-    return "\(plan.members.count) members on 127.0.0.1 ports \(ports)"
+    let ports = plan.members.map { "\($0.clientPort)" }.commaSeparated
+    let nodes = plan.nodes.isEmpty ? "none" : plan.nodes.commaSeparated
+    let description =
+      (plan.membership?.host).map { "\($0.name) at \($0.address) with the roles \($0.roles)" }
+      ?? "\(plan.members.count) members on 127.0.0.1 ports \(ports)"
       + (plan.isStoreOnly ? "" : "; nodes \(nodes)")
+    return .report("plan", "\(earlier == nil ? "new:" : "found") \(description)")
   }
 }
