@@ -1,6 +1,7 @@
-import ClusterCore
 import JSON
 import Testing
+
+@testable import ClusterCore
 
 /// A simulated host that applies the steps of a settings update.
 private struct SettingsHost {
@@ -13,13 +14,15 @@ private struct SettingsHost {
   }
 
   mutating func apply(_ settings: ClusterSettings, stopAfter count: Int = .max) throws {
-    for step in applied.steps(to: settings, local: local).prefix(count) {
-      switch step {
-      case .record(let next): applied = try #require(AppliedSettings(next.json))
-      case .write(let changes):
-        for (key, value) in changes { local[key] = value.isEmpty ? nil : value }
-        running = local
-      }
+    let changes = settings.differences(with: local, inherited: applied.inherited).changes
+    if count > 0, let pending = applied.beginning(changes, local: local) {
+      applied = try #require(AppliedSettings(pending.json))
+      guard count > 1 else { return }
+      for (key, value) in changes { local[key] = value.isEmpty ? nil : value }
+      running = local
+    }
+    if count > 2 {
+      applied = try #require(AppliedSettings(AppliedSettings(completed: settings).json))
     }
   }
 }

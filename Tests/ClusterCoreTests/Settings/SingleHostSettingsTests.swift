@@ -151,6 +151,19 @@ import Testing
     }
   }
 
+  @Test func `an unset that is killed before the restarts can be repeated`() throws {
+    try cluster.run(command(Self.maxPods))
+    let (start, unset) = (cluster.world, ["agent-flag.max-pods": ""])
+    try cluster.run(command(unset))
+    for limit in PreparedHosts.killPoints(in: cluster) {
+      cluster.world = start
+      _ = try? cluster.run(command(unset), killedAfter: limit)
+      if !nodesWithFlag.isEmpty { try cluster.run(command(unset)) }
+      #expect(nodesWithFlag.isEmpty, "killed after \(limit) effects")
+    }
+    #expect(try refusal(of: command(unset)).contains("is not set"))
+  }
+
   @Test func `the overlay of a single host with CNI plugins cannot be changed`() throws {
     try cluster.run(command(["agent-flag.cni-conf-dir": "--cni-conf-dir=/etc/cni/net.d"]))
     #expect(try refusal(of: command(["overlay": "vxlan"])).contains("CNI plugins"))

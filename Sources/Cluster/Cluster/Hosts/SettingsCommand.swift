@@ -25,10 +25,9 @@ extension Command {
     return 0
   }
 
-  private static let settingsSet = Command(
+  private static let settingsSet = settingsUpdate(
     "set", summary: "Change settings, and wait until the hosts have applied them."
-  ) {
-    var flags = FlagSet.forSettingsCommand("set")
+  ) { flags in
     flags.declare(
       "agent-flag", .repeated, help: "flag for every node agent, as NAME=VALUE; can be repeated")
     flags.declare(
@@ -39,117 +38,68 @@ extension Command {
     flags.declare(
       "overlay", .text,
       help: "encapsulation of pod traffic between nodes: none, vxlan, ipip or wireguard")
-    flags.declareStubDomains()
-    ProxyFlags.declareTrustedRanges(in: &flags)
+    flags.declareAsInUp("dns-stub-domain", "trusted-cidr")
     flags.declare("registries", .text, help: "file to use as registries.yaml on every node")
     flags.declare(
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
-    return flags
-  } runOnCluster: { values, plan, directory, loop in
-    let (lists, (changes, files)) = (try requestedLists(values), try requestedSettings(values))
-    guard !changes.isEmpty || !lists.settingKeys.isEmpty else {
-      throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
+  } request: { values, update in
+    try update.request(ClusterOptions(common: values))
+    try update.readFile(of: "registries", in: values, as: SettingKey.registries) {
+      _ = try RegistrySettings($0, file: $1)
     }
-    var update = try SettingsUpdate(plan)
-    (update.changes, update.lists, update.files) = (changes, lists, files)
-    return try await update.run(values, in: directory, loop: loop)
+    try update.readFile(of: "scheduler-config", in: values, as: SettingKey.scheduler) {
+      _ = try SchedulerConfiguration(file: $1)
+    }
+    guard update.changes.isEmpty, update.lists.settingKeys.isEmpty else { return }
+    throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
   }
 
-  private static let settingsUnset = Command(
-    "unset", summary: "Return settings to their defaults on all hosts."
-  ) {
-    .forSettingsCommand("unset", operands: "SETTING...")
-  } runOnCluster: { values, plan, directory, loop in
-    guard !values.operands.isEmpty else {
-      throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
-    }
-    var update = try SettingsUpdate(plan)
-    for operand in values.operands {
-      let namesOneEntry =
-        operand.contains(byte: "=")
-        || [SettingKey.stubDomains, SettingKey.trustedRanges].contains {
-          operand.hasPrefix(bytes: $0 + ".")
-        }
-      if namesOneEntry { try update.lists.unset(operand) } else { update.changes[operand] = "" }
-    }
-    return try await update.run(values, in: directory, loop: loop)
-  }
+  private static let settingsUnset = settingsUpdate(
+    "unset", summary: "Return settings to their defaults on all hosts.", operands: "SETTING...",
+    request: { values, update in
+      guard !values.operands.isEmpty else {
+        throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
+      }
+      for operand in values.operands { try update.unset(operand) }
+    })
 
-  private static let settingsRetry = Command(
-    "retry", summary: "Continue an update that has stopped because a host failed."
-  ) {
-    .forSettingsCommand("retry")
-  } runOnCluster: { values, plan, directory, loop in
-    try await SettingsUpdate(plan).run(values, in: directory, loop: loop)
+  private static let settingsRetry = settingsUpdate(
+    "retry", summary: "Continue an update that has stopped because a host failed.")
+
+  /// Returns a command that applies the changes that `request` adds to an update.
+  private static func settingsUpdate(
+    _ verb: String, summary: String, operands: String = "",
+    declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
+    request: @escaping @Sendable (FlagValues, inout SettingsUpdate) throws -> Void = { _, _ in }
+  ) -> Command {
+    Command(verb, summary: summary) {
+      var flags = FlagSet.forClusterCommand("keelson settings " + verb, operands: operands)
+      flags.declare("no-wait", .boolean, help: "do not wait for the hosts to apply the settings")
+      declare(&flags)
+      return flags
+    } runOnCluster: { values, plan, directory, loop in
+      var update = try SettingsUpdate(plan)
+      update.waits = !values.boolean("no-wait")
+      try request(values, &update)
+      try await directory.run(update.apply, loop: loop)
+      return 0
+    }
   }
 }
 
-extension FlagSet {
-  fileprivate static func forSettingsCommand(_ verb: String, operands: String = "") -> FlagSet {
-    var flags = FlagSet.forClusterCommand("keelson settings " + verb, operands: operands)
-    flags.declare("no-wait", .boolean, help: "do not wait for the hosts to apply the settings")
-    return flags
-  }
-}
-
-/// Returns the changes that `settings set` makes to lists.
-private func requestedLists(_ values: FlagValues) throws -> ListOptions {
-  let lists = try ListOptions(values)
-  let flags = lists[.agentFlags].added + lists[.apiServerFlags].added
-  guard !flags.contains(where: { $0.contains(byte: "\n") }) else {
-    throw InvalidFlagError("the value of a flag must not contain a line break")
-  }
-  for name in ["node-labels", "register-with-taints"]
-  where lists.settingKeys.contains(SettingKey.agentFlag + name) {
-    throw InvalidFlagError(
-      "--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
-  }
-  guard !lists.settingKeys.contains(SettingKey.agentFlag + "node-external-ip") else {
-    throw InvalidFlagError("--agent-flag: use 'keelson up --external-address' on each host instead")
-  }
-  return lists
-}
-
-/// Validates the other flags of `settings set`, and returns the values and the files by key.
-private func requestedSettings(_ values: FlagValues) throws -> ([String: String], [String: Bytes]) {
-  var changes: [String: String] = [:]
-  if let quota = try ClusterOptions.quotaBytes(values) { changes[SettingKey.quota] = "\(quota)" }
-  if values.isGiven("proxy-mode") {
-    changes[SettingKey.proxyMode] = try ProxyFlags(values: values).mode()?.rawValue ?? ""
-  }
-  if values.isGiven("overlay") {
-    let overlay = try ProxyFlags(values: values).overlayMode()
-    changes[SettingKey.overlay] = overlay == .hostRoutes ? "" : overlay.rawValue
-  }
-  var files: [String: Bytes] = [:]
-  let fileFlags = [
-    ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),
-  ]
-  for (flag, key) in fileFlags where values.isGiven(flag) {
-    let path = values.text(flag)
+extension SettingsUpdate {
+  /// Adds the file that a flag names. `validate` gets its contents and its path.
+  fileprivate mutating func readFile(
+    of flag: String, in values: FlagValues, as key: String, validate: (Bytes, String) throws -> Void
+  ) throws {
+    guard let path = values.ifGiven(flag, values.text) else { return }
     try InvalidFlagError.withContext("--\(flag) \(path)") {
       guard try Files.status(path).size <= 256 << 10 else {
         throw InvalidFlagError("the file is larger than 256 KiB")
       }
       let contents = try Files.read(path)
-      if key == SettingKey.registries {
-        _ = try RegistrySettings(contents, file: path)
-      } else {
-        _ = try SchedulerConfiguration(file: path)
-      }
+      try validate(contents, path)
       (files[key], changes[key]) = (contents, Hex.encode(Digest.hash(contents, .sha256)))
     }
-  }
-  return (changes, files)
-}
-
-extension SettingsUpdate {
-  fileprivate func run(_ values: FlagValues, in directory: ClusterDirectory, loop: EventLoop)
-    async throws -> Int32
-  {
-    var update = self
-    update.waits = !values.boolean("no-wait")
-    try await directory.run(update.apply, loop: loop)
-    return 0
   }
 }

@@ -47,19 +47,12 @@ enum APIServerOptions {
     try FlagSet.ofAPIServer.parse(["--audit-log-path=-"] + flags)
   }
 
-  /// Normalizes a flag. A relative path is made absolute, because servers have a different working
+  /// Makes a relative path in `--NAME=VALUE` absolute, because servers have a different working
   /// directory than `up`.
-  static func normalizedFlag(_ text: String) throws -> String {
-    let parts = text.drop { $0 == "-" }.split(
-      byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
-    guard parts.count == 2 else {
-      throw InvalidFlagError(
-        "--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
-    }
-    let isRelative =
-      paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])
-      && !parts[1].hasPrefix(bytes: "/")
-    let directory = isRelative ? try Files.linkTarget("/proc/self/cwd") + "/" : ""
-    return "--\(parts[0])=\(directory)\(parts[1])"
+  static func withAbsolutePath(_ flag: String) throws -> String {
+    guard let (name, value) = flag.split(atFirst: "="), paths.contains(String(name.dropFirst(2))),
+      !["", "-"].contains(value)
+    else { return flag }
+    return "\(name)=\(try absolutePath(String(value)))"
   }
 }

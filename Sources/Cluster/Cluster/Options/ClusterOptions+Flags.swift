@@ -5,30 +5,23 @@ import Daemons
 import Linux
 import NodeAgentCore
 
-/// The flags of `up`, `init` and `store up`.
+/// The flags of `up` and `init`.
 extension ClusterOptions {
   private static let clusterWideFlags = [
     "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
     "policy", "certificate-validity", "ca-validity", "demo", "dual-stack", "service-cidr",
   ]
 
-  /// A control plane host uses the flags of the other roles too, for the hosts that join.
-  private static let rolesByFlag: [String: HostRoles] = [
-    "apiserver-flag": .controlPlane, "tls-san": .controlPlane,
-    "quota-backend-bytes": [.store, .controlPlane], "agent-flag": [.node, .controlPlane],
-    "dns-stub-domain": [.node, .controlPlane], "proxy-mode": [.node, .controlPlane],
-    "ipvs-scheduler": [.node, .controlPlane], "bgp-peer": [.node, .controlPlane],
-    "bgp-as": [.node, .controlPlane], "trusted-cidr": [.node, .controlPlane],
-  ]
-
-  /// The agent flags that `up`, `down`, `status` and `image` depend on.
-  private static let reservedAgentFlags = [
-    "node", "dir", "hollow", "runtime", "image-dir", "pod-cidr", "cluster-cidr", "service-cidr",
-    "overlay", "policy", "pod-manifest-path",
+  /// The flags that need a role. A control plane host uses those of the other roles too, for the
+  /// hosts that join.
+  private static let flagsByRole: [(HostRoles, [String])] = [
+    (.controlPlane, ["apiserver-flag", "tls-san"]), (.store, ["quota-backend-bytes"]),
+    (.node, ["agent-flag", "dns-stub-domain", "trusted-cidr"]),
+    (.node, ["proxy-mode", "ipvs-scheduler", "bgp-peer", "bgp-as"]),
   ]
 
   static func declare(in flags: inout FlagSet) {
-    declareMembers(in: &flags)
+    flags.declare("members", .integer, help: "number of store members: 1, 3 or 5 (default 3)")
     flags.declare(
       "nodes", .integer,
       help: "number of nodes to run on this host; use 0 if you start the node agents "
@@ -46,16 +39,18 @@ extension ClusterOptions {
 
   /// Declares the flags that `up` shares with `init`.
   static func declareSettings(in flags: inout FlagSet) {
-    flags.declareExternalAddress()
+    flags.declare(
+      "external-address", .text,
+      help: "public IPv4 address of a host behind 1:1 NAT, for its Node and its API server "
+        + "certificate; \"none\" removes it")
     flags.declare(
       "tls-san", .repeated,
       help: "additional DNS name or IP address for the API server certificate, "
         + "such as that of a load balancer")
     flags.declare(
       "pki", .text,
-      help:
-        "certificate authorities (CAs) to create: \"separate\" for five CAs, one for each type "
-        + "of connection, or \"simple\" for one shared CA (default separate)")
+      help: "certificate authorities (CAs) to create: \"separate\" for five CAs, one for each "
+        + "type of connection, or \"simple\" for one shared CA (default separate)")
     flags.declare(
       "static-pods", .boolean,
       help: "run the API servers, controller managers and schedulers as static pods")
@@ -88,7 +83,10 @@ extension ClusterOptions {
       "apiserver-flag", .repeated,
       help: "flag for every API server, as NAME=VALUE; can be repeated; keeps the other saved "
         + "flags; an empty value removes all")
-    declareQuota(in: &flags)
+    flags.declare(
+      "quota-backend-bytes", .integer,
+      help: "storage quota of the store in bytes (default: keep the current quota; 2 GiB "
+        + "for a new cluster)")
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
   }
@@ -108,143 +106,104 @@ extension ClusterOptions {
       help: "IPVS load-balancing algorithm for Services (default wrr, weighted round robin)")
     flags.declare("policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
     flags.declareFirewallRules(default: "on")
-    flags.declareStubDomains()
+    flags.declare(
+      "dns-stub-domain", .repeated,
+      help: "DNS server that resolves the names in a domain for pods, as DOMAIN=ADDRESS[:PORT]; "
+        + "can be repeated; keeps the other domains; an empty value removes all")
     ProxyFlags.declareTrustedRanges(in: &flags)
   }
 
-  static func declareMembers(in flags: inout FlagSet) {
-    flags.declare("members", .integer, help: "number of store members: 1, 3 or 5 (default 3)")
-  }
-
-  static func declareQuota(in flags: inout FlagSet) {
-    flags.declare(
-      "quota-backend-bytes", .integer,
-      help: "storage quota of the store in bytes (default: keep the current quota; 2 GiB "
-        + "for a new cluster)")
+  /// Reads the flags that `store up`, `join` and `settings set` have in common with `up`. A command
+  /// need not declare all of them.
+  init(common values: FlagValues) throws {
+    self.init()
+    let proxy = ProxyFlags(values: values)
+    lists = try ListOptions(values)
+    overlay = try values.ifGiven("overlay") { _ in try proxy.overlayMode() }
+    proxyMode = try values.ifGiven("proxy-mode") { _ in try proxy.mode() }
+    addsFirewallRules = try values.ifGiven("firewall-rules", values.isOn)
+    externalAddress = try values.ifGiven("external-address") { name -> IPv4Address? in
+      if values.text(name) == "none" { return nil }
+      if let address = IPv4Address(values.text(name)), IPAddress.v4(address).isUnicast {
+        return address
+      }
+      throw InvalidFlagError("--\(name): expected a unicast IPv4 address, or \"none\"")
+    }
+    members = values.ifGiven("members") { Int(values.integer($0)) }
+    if let members, ![1, 3, 5].contains(members) {
+      throw InvalidFlagError("--members: must be 1, 3 or 5; an even number adds no fault tolerance")
+    }
+    storeQuotaBytes = values.ifGiven("quota-backend-bytes", values.integer)
+    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
+      throw InvalidFlagError("--quota-backend-bytes: must be at least 4194304 (4 MiB)")
+    }
   }
 
   init(_ values: FlagValues) throws {
-    self.init()
-    func integerIfGiven(_ name: String) -> Int? {
-      values.isGiven(name) ? Int(values.integer(name)) : nil
+    try self.init(common: values)
+    func count(_ name: String, _ range: ClosedRange<Int>) throws -> Int? {
+      let count = values.ifGiven(name) { Int(values.integer($0)) }
+      guard let count, !range.contains(count) else { return count }
+      throw InvalidFlagError(
+        "--\(name): must be between \(range.lowerBound) and \(range.upperBound)")
     }
-    nodes = integerIfGiven("nodes")
-    apiServers = integerIfGiven("api-servers")
+    func ranges(_ name: String, _ prefixLengthMax: UInt8) throws -> Ranges? {
+      try values.ifGiven(name) { try values.dualStackRanges($0, freeBitsMin: 32 - prefixLengthMax) }
+    }
+    nodes = try count("nodes", 0...ClusterPlan.nodesMax)
+    apiServers = try count("api-servers", 1...ClusterAPIServer.countMax)
     runtime = try values.runtime()
-    try readRanges(values)
-    lists = try ListOptions(values)
+    podRanges = try ranges("cluster-cidr", NodeSettings.prefixLengthMax)
+    nodeRanges = try ranges("node-cidr", NetworkPlan.prefixLengthMax)
+    serviceRanges = try ranges("service-cidr", NetworkPlan.servicePrefixLengthMax)
+    isDualStack = values.ifGiven("dual-stack", values.boolean)
+    hasIPv6Support = IPSysctls.families.contains(.v6)
     controllerFlags = try AutoscalerFlags.explicitValues(values)
       .merging(BalancerFlags.explicitValues(values)) { $1 }
-    try readNetworkFlags(values)
-    ingress = try IngressOption(values)
-    if values.isGiven("certificate-validity") {
-      leafValidity = values.duration("certificate-validity")
+    asNumber = try BGPFlags(values).asNumber
+    scheduler = try values.ifGiven("ipvs-scheduler") { _ in
+      try ProxyFlags(values: values).ipvsScheduler()
     }
-    if values.isGiven("ca-validity") { caValidity = values.duration("ca-validity") }
-    hasSingleCA = values.isGiven("pki") ? values.text("pki") == "simple" : nil
-    hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil
-    clusterWideFlag = Self.clusterWideFlags.first(where: values.isGiven)
+    enforcesPolicies = try values.ifGiven("policy", values.isOn)
+    ingress = try IngressOption(values)
+    leafValidity = values.ifGiven("certificate-validity", values.duration)
+    caValidity = values.ifGiven("ca-validity", values.duration)
+    hasStaticPods = values.ifGiven("static-pods", values.boolean)
+    hasSingleCA = values.ifGiven("pki") { values.text($0) == "simple" }
     if hasSingleCA == false, values.text("pki") != "separate" {
       throw InvalidFlagError("--pki: expected \"separate\" or \"simple\"")
     }
-    externalAddress = try values.externalAddress()
-    func isOnCommandLine(_ name: String) -> Bool { values.source(of: name) == .commandLine }
-    let controllerRoles = controllerFlags.mapValues { _ in HostRoles.controlPlane }
-    flagsForRoles = Self.rolesByFlag.merging(controllerRoles) { $1 }
-      .filter { isOnCommandLine($0.key) }
-    let isDemo = values.isGiven("demo") && values.boolean("demo")
-    requestedCounts = (
-      isOnCommandLine("nodes") && !isDemo ? nodes : nil,
-      isOnCommandLine("api-servers") ? apiServers : nil
-    )
     if hasStaticPods == true, nodes == 0 {
       throw InvalidFlagError(
         "--static-pods requires at least one node and cannot be used with --nodes 0")
     }
-    try readStoreFlags(values)
-    if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {
-      throw InvalidFlagError("--nodes: must be between 0 and \(ClusterPlan.nodesMax)")
+    clusterWideFlag = Self.clusterWideFlags.first(where: values.isGiven)
+    for (role, names) in Self.flagsByRole + [(.controlPlane, Array(controllerFlags.keys))] {
+      for name in names where values.isOnCommandLine(name) {
+        flagsForRoles[name] = [role, .controlPlane]
+      }
     }
-    if let apiServers, !(1...ClusterAPIServer.countMax).contains(apiServers) {
-      throw InvalidFlagError("--api-servers: must be between 1 and \(ClusterAPIServer.countMax)")
-    }
+    let isDemo = values.ifGiven("demo", values.boolean) == true
+    if values.isOnCommandLine("nodes"), !isDemo { requestedCounts.nodes = nodes }
+    if values.isOnCommandLine("api-servers") { requestedCounts.apiServers = apiServers }
     if isDemo { nodes = max(nodes ?? 2, 2) }
   }
+}
 
-  /// Returns the options of `keelson store up`.
-  static func forStoreUp(_ values: FlagValues) throws -> ClusterOptions {
-    var options = ClusterOptions()
-    options.isStoreOnly = true
-    try options.readStoreFlags(values)
-    return options
+extension FlagSet {
+  mutating func declareFirewallRules(default value: String) {
+    declare(
+      "firewall-rules", .text,
+      help: "add rules for the cluster's traffic to this host's iptables, ufw or firewalld "
+        + "firewall: on or off (default \(value))")
+  }
+}
+
+extension FlagValues {
+  /// Returns nil, without reading the flag, unless it is given.
+  func ifGiven<Value>(_ name: String, _ read: (String) throws -> Value) rethrows -> Value? {
+    isGiven(name) ? try read(name) : nil
   }
 
-  private mutating func readRanges(_ values: FlagValues) throws(InvalidFlagError) {
-    func ranges(_ name: String, prefixLengthMax: UInt8) throws(InvalidFlagError) -> Ranges? {
-      values.isGiven(name)
-        ? try values.dualStackRanges(name, freeBitsMin: 32 - prefixLengthMax) : nil
-    }
-    podRanges = try ranges("cluster-cidr", prefixLengthMax: NodeSettings.prefixLengthMax)
-    nodeRanges = try ranges("node-cidr", prefixLengthMax: NetworkPlan.prefixLengthMax)
-    serviceRanges = try ranges("service-cidr", prefixLengthMax: NetworkPlan.servicePrefixLengthMax)
-    isDualStack = values.isGiven("dual-stack") ? values.boolean("dual-stack") : nil
-    hasIPv6Support = IPSysctls.families.contains(.v6)
-  }
-
-  private mutating func readNetworkFlags(_ values: FlagValues) throws(InvalidFlagError) {
-    let proxy = ProxyFlags(values: values)
-    overlay = values.isGiven("overlay") ? try proxy.overlayMode() : nil
-    asNumber = try BGPFlags(values).asNumber
-    proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
-    scheduler = values.isGiven("ipvs-scheduler") ? try proxy.ipvsScheduler() : nil
-    enforcesPolicies = values.isGiven("policy") ? try values.isOn("policy") : nil
-    addsFirewallRules = try values.addsFirewallRules()
-  }
-
-  private mutating func readStoreFlags(_ values: FlagValues) throws(InvalidFlagError) {
-    if values.isGiven("members") { members = Int(values.integer("members")) }
-    if let members, ![1, 3, 5].contains(members) {
-      throw InvalidFlagError("--members: must be 1, 3 or 5; an even number adds no fault tolerance")
-    }
-    storeQuotaBytes = try Self.quotaBytes(values)
-  }
-
-  static func quotaBytes(_ values: FlagValues) throws(InvalidFlagError) -> Int64? {
-    guard values.isGiven("quota-backend-bytes") else { return nil }
-    guard values.integer("quota-backend-bytes") >= 4 << 20 else {
-      throw InvalidFlagError("--quota-backend-bytes: must be at least 4194304 (4 MiB)")
-    }
-    return values.integer("quota-backend-bytes")
-  }
-
-  /// Returns the values of `--agent-flag`, each as `--NAME=VALUE`.
-  static func normalizedAgentFlags(_ texts: [String]) throws -> [String] {
-    let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
-    guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
-      throw InvalidFlagError("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
-    }
-    return flags
-  }
-
-  /// Validates the flags now, because a node agent that rejects them would restart in a loop.
-  static func validatedAgentFlags(_ texts: [String]) throws -> [String] {
-    let flags = try normalizedAgentFlags(texts)
-    let agent = try InvalidFlagError.withContext("--agent-flag") {
-      AgentFlags(values: try AgentFlags.declared.parse(flags))
-    }
-    if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
-      throw InvalidFlagError(
-        "--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
-    }
-    _ = try (
-      agent.restartBackoff(), agent.networkSettings(), agent.evictionSettings(),
-      agent.leaseSeconds()
-    )
-    _ = try agent.credentialProviders()
-    _ = try agent.values.isOn("host-processes")
-    _ = try (agent.podLogsDirectory(), agent.logRotation())
-    _ = try agent.values.tlsPolicy()
-    try agent.validateNodeFlags()
-    return flags
-  }
+  func isOnCommandLine(_ name: String) -> Bool { source(of: name) == .commandLine }
 }

@@ -16,22 +16,20 @@ extension HostChange {
     flags.declare(
       "token", .text,
       help: "join token that authorizes a change of this host's roles (see --roles), or - to "
-        + "read the token from standard input; not "
-        + "needed on a control plane host")
+        + "read the token from standard input; not needed on a control plane host")
   }
 
   init(_ values: FlagValues) throws(InvalidFlagError) {
     self.init()
     forcesNewCluster = values.boolean("force-new-cluster")
     // An environment variable that was meant for `init` or `join` must not change the host.
-    func isOnCommandLine(_ name: String) -> Bool { values.source(of: name) == .commandLine }
-    if isOnCommandLine("address") { address = try values.address("address") }
-    if isOnCommandLine("api-address") {
+    if values.isOnCommandLine("address") { address = try values.address("address") }
+    if values.isOnCommandLine("api-address") {
       let isNone = values.text("api-address") == "none"
       apiAddress = .some(isNone ? nil : try values.address("api-address"))
     }
-    if isOnCommandLine("roles") { roles = try values.roles() }
-    guard isOnCommandLine("token") else { return }
+    if values.isOnCommandLine("roles") { roles = try values.roles() }
+    guard values.isOnCommandLine("token") else { return }
     guard roles != nil else { throw InvalidFlagError("--token requires --roles") }
     token = JoinToken(values.text("token") == "-" ? readLine() ?? "" : values.text("token"))
     guard token != nil else {

@@ -14,14 +14,13 @@ extension ListOptions {
         added: try Self.entries(of: list, in: values),
         clears: values.repeatedValues(list.rawValue).contains(""))
     }
-    guard values.isGiven("unset") else { return }
-    for setting in values.repeatedValues("unset") { try unset(setting) }
+    for setting in values.ifGiven("unset", values.repeatedValues) ?? [] { try unset(setting) }
   }
 
   /// Throws if the changes cannot be applied to a saved plan, or to a new one if that is nil. Each
   /// list is validated as a whole, because one entry may require or exclude another.
   func validate(against saved: ClusterPlan?) throws {
-    var plan = saved ?? ClusterPlan(token: "", members: [], nodes: [])
+    var plan = saved ?? ClusterPlan()
     try apply(to: &plan)
     if !self[.agentFlags].isEmpty {
       _ = try ClusterOptions.validatedAgentFlags(plan.nodeSettings.agentFlags)
@@ -30,11 +29,18 @@ extension ListOptions {
   }
 
   private static func entries(of list: List, in values: FlagValues) throws -> [String] {
-    let texts = values.repeatedValues(list.rawValue).filter { !$0.isEmpty }
+    func flags(example: String) throws -> [String] {
+      let texts = values.repeatedValues(list.rawValue).filter { !$0.isEmpty }
+      guard texts.allSatisfy({ $0.contains(byte: "=") }) else {
+        throw InvalidFlagError("--\(list.rawValue): expected NAME=VALUE, such as \(example)")
+      }
+      return texts.map { "--" + $0.drop { $0 == "-" } }
+    }
     let items = values.listValue(list.rawValue)
     switch list {
-    case .agentFlags: return try ClusterOptions.normalizedAgentFlags(texts)
-    case .apiServerFlags: return try texts.map(APIServerOptions.normalizedFlag)
+    case .agentFlags: return try flags(example: "restart-backoff=1s")
+    case .apiServerFlags:
+      return try flags(example: "max-requests-inflight=800").map(APIServerOptions.withAbsolutePath)
     case .stubDomains: return try StubDomain.parseAll(items, flag: list.rawValue).map(\.description)
     case .bgpPeers: return try BGPFlags(values).peers?.map(\.description) ?? []
     case .trustedRanges:

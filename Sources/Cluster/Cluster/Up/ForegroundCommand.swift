@@ -58,15 +58,6 @@ extension Command {
   }
 }
 
-extension FlagSet {
-  mutating func declareForeground() {
-    declare(
-      "foreground", .boolean,
-      help: "keep running after the start, and stop the cluster on SIGTERM or SIGINT, as the main "
-        + "process of a container does")
-  }
-}
-
 extension FlagValues {
   /// Returns the exit code 0, unless it replaces this process for `--foreground`.
   func stayInForegroundIfRequested(for directory: ClusterDirectory) throws -> Int32 {

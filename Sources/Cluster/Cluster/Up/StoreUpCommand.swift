@@ -9,16 +9,13 @@ extension Command {
     "up", summary: "Start only the etcd-compatible store (three members by default)."
   ) {
     var flags = FlagSet.forClusterCommand("keelson store up")
-    ClusterOptions.declareMembers(in: &flags)
-    ClusterOptions.declareQuota(in: &flags)
-    flags.declareSkipBackup()
-    flags.declareServiceFlags()
+    flags.declareAsInUp("members", "quota-backend-bytes", "skip-backup", "foreground", "pid-file")
     return flags
   } runAsync: { values, loop in
-    let directory = try ClusterDirectory(clusterPath(values))
-    let steps = StepPrinter()
+    let (directory, steps) = (try ClusterDirectory(clusterPath(values)), StepPrinter())
     var start = HostStart()
-    (start.options, start.skipsBackup) = (try .forStoreUp(values), values.boolean("skip-backup"))
+    start.options = try ClusterOptions(common: values)
+    (start.options.isStoreOnly, start.skipsBackup) = (true, values.boolean("skip-backup"))
     let plan: ClusterPlan
     if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
       !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()

@@ -12,49 +12,15 @@ extension Command {
     "up", aliases: ["start"],
     summary: "Start a cluster on this host, or restart its stopped components."
   ) {
-    var flags = FlagSet.forClusterCommand("keelson up")
-    ClusterOptions.declare(in: &flags)
-    HostChange.declare(in: &flags)
-    flags.declare(
-      "merge-kubeconfig", .boolean,
-      help: "also add the cluster to $KUBECONFIG or ~/.kube/config as the current context")
-    flags.declare(
-      "demo", .boolean,
-      help: "run a demo of scaling, a rolling update and leader failover; adds a second node")
-    flags.declare(
-      "no-wait", .boolean,
-      help: "start the cluster in the background and do not wait for it to be ready")
-    flags.declare(
-      "restart", .boolean,
-      help: "also restart the components that are running, one at a time; pods keep running")
-    flags.declare(
-      "discard-log-from", .text,
-      help: "recover the store's only member from a damaged log, and lose all writes after the "
-        + "damage; the value is shown in the member's error")
-    flags.declare(
-      "force-new-cluster", .boolean,
-      help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
-        + "on this host; use only if the other members are permanently lost")
-    flags.declareSkipBackup()
-    flags.declare(
-      "server", .text,
-      help: "address of a control plane host from which to get the cluster's current servers, "
-        + "for example after 'keelson restore' on that host")
-    flags.declare(
-      "ignore-restore", .boolean,
-      help: "start with this host's own data although the cluster was restored on another host")
-    flags.declareServiceFlags()
-    return flags
+    .ofUp
   } runAsync: { values, loop in
-    let directory = try ClusterDirectory(clusterPath(values))
-    let steps = StepPrinter()
+    let (directory, steps) = (try ClusterDirectory(clusterPath(values)), StepPrinter())
     if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
     var start = HostStart()
     (start.options, start.change) = (try ClusterOptions(values), try HostChange(values))
     (start.waits, start.restarts) = (!values.boolean("no-wait"), values.boolean("restart"))
-    (start.origin, start.skipsBackup) = (
-      values.isGiven("pid-file") ? .service : .command, values.boolean("skip-backup")
-    )
+    start.origin = values.isGiven("pid-file") ? .service : .command
+    start.skipsBackup = values.boolean("skip-backup")
     start.discardedLogPosition = values.nonEmptyText("discard-log-from")
     if !start.options.lists.isEmpty {
       try start.options.lists.validate(against: ClusterPlan.read(directory))
@@ -63,17 +29,13 @@ extension Command {
       values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
     try userKubeconfig?.requireReadable()
     let ingress = start.options.ingress
-    if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory),
-      !plan.isStoreOnly
-    {
-      try plan.requireControlPlane()
+    if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory) {
+      try plan.requireCAKeys()
     }
     if ingress != nil, !start.waits {
       throw InvalidFlagError("--ingress cannot be combined with --no-wait")
     }
-    let server = values.nonEmptyText("server").map {
-      String($0.trimmingPrefix("https://").prefix { $0 != ":" })
-    }
+    let server = values.nonEmptyText("server").map(serverName)
     let shell = HostShell(directory, loop: loop, steps: steps)
     let plan = try await shell.run([
       .when(values.boolean("ignore-restore"), HostReconnection.ignoreRestore),
@@ -149,17 +111,61 @@ extension Command {
 }
 
 extension FlagSet {
-  mutating func declareSkipBackup() {
-    declare("skip-backup", .boolean, help: "do not take a backup before a new version starts")
+  /// Declares flags that have the same meaning as in `keelson up`.
+  mutating func declareAsInUp(_ names: String...) {
+    let shared = Self.ofUp.flags
+    for flag in names.flatMap({ name in shared.filter { $0.name == name } }) {
+      declare(flag.name, flag.kind, default: flag.defaultText, help: flag.help)
+    }
   }
 
-  mutating func declareServiceFlags() {
-    declareForeground()
-    declare(
+  fileprivate static var ofUp: FlagSet {
+    var flags = FlagSet.forClusterCommand("keelson up")
+    ClusterOptions.declare(in: &flags)
+    HostChange.declare(in: &flags)
+    flags.declare(
+      "merge-kubeconfig", .boolean,
+      help: "also add the cluster to $KUBECONFIG or ~/.kube/config as the current context")
+    flags.declare(
+      "demo", .boolean,
+      help: "run a demo of scaling, a rolling update and leader failover; adds a second node")
+    flags.declare(
+      "no-wait", .boolean,
+      help: "start the cluster in the background and do not wait for it to be ready")
+    flags.declare(
+      "restart", .boolean,
+      help: "also restart the components that are running, one at a time; pods keep running")
+    flags.declare(
+      "discard-log-from", .text,
+      help: "recover the store's only member from a damaged log, and lose all writes after the "
+        + "damage; the value is shown in the member's error")
+    flags.declare(
+      "force-new-cluster", .boolean,
+      help: "recover from quorum loss: restart the store (Keelson's etcd) with only the member "
+        + "on this host; use only if the other members are permanently lost")
+    flags.declare("skip-backup", .boolean, help: "do not take a backup before a new version starts")
+    flags.declare(
+      "server", .text,
+      help: "address of a control plane host from which to get the cluster's current servers, "
+        + "for example after 'keelson restore' on that host")
+    flags.declare(
+      "ignore-restore", .boolean,
+      help: "start with this host's own data although the cluster was restored on another host")
+    flags.declare(
+      "foreground", .boolean,
+      help: "keep running after the start, and stop the cluster on SIGTERM or SIGINT, as the main "
+        + "process of a container does")
+    flags.declare(
       "pid-file", .text,
       help: "file in which to write the PID of the cluster supervisor (the process that "
         + "starts and restarts the components), for systemd's PIDFile=")
+    return flags
   }
+}
+
+/// Returns the host of an address. Users of kubeadm and k3s give the API server's port or its URL.
+func serverName(in address: String) -> String {
+  String(address.trimmingPrefix("https://").prefix { $0 != ":" && $0 != "/" })
 }
 
 /// Writes `--pid-file`, stays in the foreground if requested, and returns the exit code of `up`.

@@ -15,14 +15,26 @@ public struct ListOptions: Sendable {
     case bgpPeers = "bgp-peer"
     case trustedRanges = "trusted-cidr"
 
-    fileprivate var entryPrefix: String {
-      self == .agentFlags || self == .apiServerFlags ? "--" : ""
+    /// Whether the entries are flags of a component, each as `--NAME=VALUE`.
+    var holdsFlags: Bool { self == .agentFlags || self == .apiServerFlags }
+
+    /// Each flag is a setting of its own. Any other list is one setting.
+    func settingKey(of entry: String) -> String {
+      holdsFlags ? rawValue + "." + entry.dropFirst(2).prefix { $0 != "=" } : rawValue
     }
   }
 
   public init() {}
 
   public var isEmpty: Bool { changes.isEmpty }
+
+  /// The keys of the cluster settings that these options change.
+  public var settingKeys: [String] {
+    SettingKey.lists.flatMap { list in
+      let cleared = self[list].clears && !list.holdsFlags ? [list.rawValue] : []
+      return (self[list].added + self[list].removed).map(list.settingKey) + cleared
+    }
+  }
 
   public subscript(list: List) -> ListChange {
     get { changes[list] ?? ListChange() }
@@ -38,23 +50,26 @@ public struct ListOptions: Sendable {
         "cannot unset \"\(setting)\": expected LIST.NAME, such as agent-flag.max-pods, where LIST "
           + "is one of " + List.allCases.map(\.rawValue).commaSeparated)
     }
-    changes[list, default: ListChange()].removed.append(list.entryPrefix + name)
+    self[list].removed.append((list.holdsFlags ? "--" : "") + name)
   }
 
-  /// Changes the lists. Only the components can validate their flags.
-  public func apply(to plan: inout ClusterPlan) throws {
+  /// Changes the lists. Only the components can validate their flags. With `isRepeated`, entries
+  /// may have been removed already.
+  public func apply(to plan: inout ClusterPlan, isRepeated: Bool = false) throws {
     for list in List.allCases {
       guard let change = changes[list] else { continue }
       let saved = plan.entries(of: list)
-      if let name = change.missingName(in: saved) {
-        let setting = "\(list.rawValue).\(name.dropFirst(list.entryPrefix.count))"
+      if !isRepeated, let name = change.missingName(in: saved) {
+        let setting = "\(list.rawValue).\(name.dropFirst(list.holdsFlags ? 2 : 0))"
         throw InvalidFlagError("cannot unset \"\(setting)\": it is not set")
       }
-      try plan.setEntries(change.applied(to: saved), of: list)
+      plan.setEntries(change.applied(to: saved), of: list)
+    }
+    if changes[.bgpPeers] != nil, plan.network.bgp.peers.count > BGPSettings.peersMax {
+      throw InvalidFlagError("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")
     }
     for entry in self[.stubDomains].added { try plan.checkStubDomain(entry) }
   }
-
 }
 
 extension ClusterPlan {
@@ -69,18 +84,14 @@ extension ClusterPlan {
     }
   }
 
-  fileprivate mutating func setEntries(_ entries: [String], of list: ListOptions.List) throws {
+  mutating func setEntries(_ entries: [String], of list: ListOptions.List) {
     switch list {
     case .agentFlags: nodeSettings.agentFlags = entries
     case .apiServerFlags: apiServerFlags = entries
     case .stubDomains: network.stubDomains = entries
     case .apiNames: membership?.apiNames = entries
     case .trustedRanges: network.trustedRanges = entries.compactMap { IPRange($0) }
-    case .bgpPeers:
-      guard entries.count <= BGPSettings.peersMax else {
-        throw InvalidFlagError("--bgp-peer: at most \(BGPSettings.peersMax) peers are supported")
-      }
-      network.bgp.peers = entries.compactMap { BGPPeer($0) }
+    case .bgpPeers: network.bgp.peers = entries.compactMap { BGPPeer($0) }
     }
   }
 

@@ -12,16 +12,17 @@ public struct NodeSettings: Hashable, JSONRecord {
 
   /// The longest prefix that has enough addresses for `ClusterPlan.nodesMax` nodes.
   public static let prefixLengthMax: UInt8 = 17
+  /// The agent flags that describe one node, and so are never shared.
+  static let flagsOfOneNode = ["node-labels", "register-with-taints", "node-external-ip"]
 
   public var usesCNIPlugins: Bool {
     let flag = "--cni-conf-dir="
     return agentFlags.last { $0.hasPrefix(bytes: flag) }.map { $0 != flag } == true
   }
 
-  /// Combines the cluster's agent flags with those of a joining host, which take precedence. Labels
-  /// and taints describe one host, so they are not inherited.
+  /// Combines the cluster's agent flags with those of a joining host, which take precedence.
   public mutating func inheritAgentFlags(overriddenBy hostFlags: [String]) {
-    let excluded = ["--node-labels", "--register-with-taints", "--node-external-ip"]
+    let excluded = Self.flagsOfOneNode.map { "--" + $0 }
     agentFlags = ListChange(added: hostFlags, removed: excluded).applied(to: agentFlags)
   }
 

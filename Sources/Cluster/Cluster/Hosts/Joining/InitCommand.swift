@@ -13,8 +13,7 @@ extension Command {
   ) {
     .ofInit
   } runAsync: { values, loop in
-    let directory = try ClusterDirectory(clusterPath(values))
-    let steps = StepPrinter()
+    let (directory, steps) = (try ClusterDirectory(clusterPath(values)), StepPrinter())
     let options = try ClusterOptions(values)
     let old = values.boolean("convert") ? try ClusterPlan.readExisting(in: directory) : nil
     if old?.membership != nil { try HostSetup.requireNoCluster(in: try HostFiles(in: directory)) }
@@ -62,7 +61,7 @@ extension FlagSet {
       "convert", .boolean,
       help: "convert the running single-host cluster, and keep its objects, CAs, volumes and "
         + "images; its pods restart")
-    flags.declareForeground()
+    flags.declareAsInUp("foreground")
     ClusterOptions.declareSettings(in: &flags)
     return flags
   }
@@ -72,25 +71,20 @@ extension FlagSet {
 private func firstHostPlan(
   converting old: ClusterPlan?, _ options: ClusterOptions, _ values: FlagValues
 ) throws -> ClusterPlan {
-  var plan =
-    old
-    ?? ClusterPlan(
-      token: "keelson-" + String(Machine.randomUInt64(), radix: 16), members: [], nodes: [])
-  let roles = try values.roles()
+  var plan = old ?? ClusterPlan(token: "keelson-" + String(Machine.randomUInt64(), radix: 16))
+  let (roles, apiAddress) = (try values.roles(), try values.address("api-address"))
   if old == nil {
     guard roles == .store || roles.isSuperset(of: [.store, .controlPlane]) else {
       throw InvalidFlagError("--roles: the first host must have the roles store and control-plane")
     }
     (plan.nodeSettings.runtime, plan.isStoreCluster) = (.containers, roles == .store)
   }
-  var host = try HostPreflight.makeHost(
-    values, towards: try values.address("api-address"), defaultName: old?.nodes.first)
+  var host = try HostPreflight.makeHost(values, towards: apiAddress, defaultName: old?.nodes.first)
   host.roles = plan.effectiveRoles(for: roles)
   try options.apply(to: &plan)
   plan.network.isOn = plan.nodeSettings.runtime == .containers
   var membership = try HostPreflight.detectHostMembership(of: host, in: plan)
-  membership.apiAddress = try values.address("api-address")
-  membership.apiNames = options.lists[.apiNames].added
+  (membership.apiAddress, membership.apiNames) = (apiAddress, options.lists[.apiNames].added)
   membership.externalAddress = options.externalAddress
   plan.setMembership(membership)
   try plan.checkAddressPool()

@@ -16,23 +16,21 @@ extension Command {
       "agent-flag", .repeated,
       help: "flag for this host's node agent (kubelet), as NAME=VALUE; can be repeated; overrides "
         + "the cluster's agent flag of the same name")
-    flags.declareExternalAddress()
+    flags.declareAsInUp("external-address")
     flags.declareFirewallRules(default: "is the control plane host's setting")
-    flags.declareForeground()
+    flags.declareAsInUp("foreground")
     return flags
   } runAsync: { values, loop in
     let (directory, steps) = (try ClusterDirectory(clusterPath(values)), StepPrinter())
     let plan = try await directory.run(try HostJoin(values).steps, loop: loop, steps: steps).files
       .requirePlan()
     steps.printHeading(
-      "Joined the cluster in \(formatSeconds(steps.elapsed)) s with the roles "
-        + "\(plan.roles).")
+      "Joined the cluster in \(formatSeconds(steps.elapsed)) s with the roles \(plan.roles).")
     let members = plan.otherServers(with: .store).count + 1
     if plan.roles.contains(.store), members.isMultiple(of: 2) {
       printOutput(
         "The store has \(members) members, which tolerate no more failures than "
-          + "\(members - 1) would. Add one more host with the store role."
-      )
+          + "\(members - 1) would. Add one more host with the store role.")
     }
     return try values.stayInForegroundIfRequested(for: directory)
   }
@@ -50,17 +48,15 @@ extension HostJoin {
     let text = values.operands[1] == "-" ? readLine() ?? "" : values.operands[1]
     guard let token = JoinToken(text) else {
       throw InvalidFlagError(
-        "invalid join token: expected groups of 6, "
-          + "20 and 32 hexadecimal digits separated by dots")
+        "invalid join token: expected groups of 6, 20 and 32 hexadecimal digits separated by dots")
     }
-    // Users of kubeadm and k3s give the API server's port or its URL.
-    let server = values.operands[0].trimmingPrefix("https://").prefix { $0 != ":" && $0 != "/" }
     self.init(
-      through: String(server), token: token, name: try values.hostName(), roles: try values.roles())
-    agentFlags = try ClusterOptions.validatedAgentFlags(values.repeatedValues("agent-flag"))
+      through: serverName(in: values.operands[0]), token: token, name: try values.hostName(),
+      roles: try values.roles())
+    let options = try ClusterOptions(common: values)
+    agentFlags = try ClusterOptions.validatedAgentFlags(options.lists[.agentFlags].added)
     address = try values.address("address")
-    externalAddress = try values.externalAddress()
-    addsFirewallRules = try values.addsFirewallRules()
+    (externalAddress, addsFirewallRules) = (options.externalAddress, options.addsFirewallRules)
     if !agentFlags.isEmpty, try values.roles() == .store {
       throw InvalidFlagError("--agent-flag has no effect on a host that has only the role store")
     }

@@ -15,7 +15,7 @@ public struct ClusterSettings: Hashable, JSONRecord {
   /// The contents of the files in Base64, by key.
   public var files: [String: String] = [:]
 
-  public init() {}
+  var fileContents: [String: Bytes] { files.compactMapValues(Base64.decode) }
 
   /// `local` is the key's current value on the host that runs the command.
   public mutating func set(_ key: String, to value: String, local: String?) {
@@ -23,9 +23,10 @@ public struct ClusterSettings: Hashable, JSONRecord {
     values[key] = value
   }
 
-  public func excluding(_ keys: [String]) -> ClusterSettings {
+  /// Returns the settings without the files that a host with these roles does not need.
+  public func limited(to roles: HostRoles) -> ClusterSettings {
     var settings = self
-    for key in keys {
+    for (key, role) in SettingKey.files where !roles.contains(role) {
       (settings.values[key], settings.originals[key], settings.files[key]) = (nil, nil, nil)
     }
     return settings
@@ -37,9 +38,8 @@ public struct ClusterSettings: Hashable, JSONRecord {
     changes: [String: String], overrides: [String]
   ) {
     var result: (changes: [String: String], overrides: [String]) = ([:], [])
-    for (key, value) in values.sorted(by: <) {
+    for (key, value) in values.sorted(by: <) where (local[key] ?? "") != value {
       let localValue = local[key] ?? ""
-      if localValue == value { continue }
       if localValue.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(localValue) {
         result.changes[key] = value
       } else {
@@ -58,20 +58,15 @@ public struct ClusterSettings: Hashable, JSONRecord {
 
 /// The cluster settings as stored in the store. They contain registry credentials, so they are
 /// encrypted with the key that only control plane hosts have.
-public struct EncryptedClusterSettings: Hashable, Sendable {
-  public let id: String
-  public let sealed: Bytes
+public struct EncryptedClusterSettings: Hashable, JSONRecord {
+  public var id = ""
+  /// The ciphertext in Base64.
+  var text = ""
 
-  public init(id: String, sealed: Bytes) {
-    self.id = id
-    self.sealed = sealed
-  }
+  public var sealed: Bytes { Base64.decode(text) ?? Bytes() }
 
-  init?(_ json: JSONValue?) {
-    guard let id = json?["id"]?.string, let sealed = json?["sealed"]?.string.flatMap(Base64.decode)
-    else { return nil }
-    self.init(id: id, sealed: sealed)
-  }
-
-  var json: JSONValue { ["id": .string(id), "sealed": .string(Base64.encode(sealed))] }
+  public static let jsonDefaults = EncryptedClusterSettings()
+  public static let jsonMembers: Members = [
+    .required("id", \.id), .required("sealed", \.text) { Base64.decode($0) == nil ? nil : $0 },
+  ]
 }

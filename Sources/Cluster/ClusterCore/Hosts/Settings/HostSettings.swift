@@ -1,22 +1,22 @@
-public import Base
+import Base
 import EtcdAPI
 import JSON
 
 /// The steps that change the cluster settings, and apply them to this host's plan and files.
-public struct HostSettings: Sendable {
-  public let plan: ClusterPlan
+struct HostSettings: Sendable {
+  let plan: ClusterPlan
 
   /// The TTL of the settings lock, which releases the lock if its holder fails.
   private static let lockSeconds: Int64 = 300
 
-  public init(_ plan: ClusterPlan) {
+  init(_ plan: ClusterPlan) {
     self.plan = plan
   }
 
   // MARK: - The store
 
   /// Reads the records, and sets `HostState.settings`.
-  public static var read: HostStep {
+  static var read: HostStep {
     HostStep.store(.readRecords).then { host in
       (host.settings, host.contents) = (nil, host.records.settings?.sealed)
       guard host.contents != nil else { return [] }
@@ -32,7 +32,7 @@ public struct HostSettings: Sendable {
 
   /// Takes the settings lock for a host, and sets `HostState.settings` to those that its roles
   /// need. They are nil if another host has the lock or has failed.
-  public static func lock(for record: Host) -> HostStep {
+  static func lock(for record: Host) -> HostStep {
     read.transaction { host in
       host.settings =
         host.records.settingsRollout.mayStart(record)
@@ -47,11 +47,9 @@ public struct HostSettings: Sendable {
   }
 
   /// Stores a host's report, and releases the settings lock if that host has it.
-  public static func save(_ report: HostAgentReport, of record: Host) -> HostStep {
-    let (lock, put) = (
-      ClusterRecords.settingsLockKey,
-      HostRecords.Write.putReport(uid: record.uid, report).operations
-    )
+  static func save(_ report: HostAgentReport, of record: Host) -> HostStep {
+    let lock = ClusterRecords.settingsLockKey
+    let put = HostRecords.Write.putReport(uid: record.uid, report).operations
     let isHolder = Compare(target: .value, key: lock, targetUnion: .value(Bytes(record.uid)))
     return .store(
       .commit(TxnRequest(compare: [isHolder], success: put + [.delete(lock)], failure: put)))
@@ -96,37 +94,26 @@ public struct HostSettings: Sendable {
   /// Saves the plan of a joining host with the settings applied, before any component runs.
   func saveWithInitialSettings(_ settings: ClusterSettings) -> HostStep {
     withLocalValues { _, values, host in
-      var (changed, steps) = (plan, [HostStep]())
-      for step in AppliedSettings().steps(to: settings, local: values) {
-        switch step {
-        case .record(let applied):
-          steps.append(.write(applied.json, to: host.directory.appliedSettingsFile))
-        case .write(let changes):
-          changed.setSettingValues(changes)
-          steps.append(
-            Self.writeFiles(Array(changes.keys), settings.fileContents, in: host.directory))
-        }
-      }
-      return .sequence(steps + [.save(changed)])
+      let changes = settings.differences(with: values, inherited: [:]).changes
+      return [
+        Self.writeFiles(Array(changes.keys), settings.fileContents, in: host.directory),
+        .write(AppliedSettings(completed: settings).json, to: host.directory.appliedSettingsFile),
+        .save(plan.withSettingValues(changes)),
+      ]
     }
   }
 
   /// Writes values and files, and restarts the components that use them one at a time. If one
-  /// fails, the host returns to its previous settings. There are no changes after an
-  /// interruption, which may have left components with older flags or files.
-  public func write(
-    _ changes: [String: String], files: [String: Bytes], isResumed: Bool = false, _ host: HostState
+  /// fails, the host returns to its previous settings. `isResumed` means that an interrupted
+  /// change may have left components with older flags or files.
+  func write(
+    _ changes: [String: String], files: [String: Bytes], isResumed: Bool, _ host: HostState
   )
     -> HostStep
   {
-    var changed = plan
-    changed.setSettingValues(changes)
-    let (keys, directory, previous) = (
-      Array(changes.keys), host.directory, host.settingFiles.mapValues(\.contents)
-    )
-    let reread =
-      keys.contains(SettingKey.scheduler) || changes.isEmpty || isResumed
-      ? directory.schedulerFile : nil
+    let (changed, keys) = (plan.withSettingValues(changes), Array(changes.keys))
+    let (directory, previous) = (host.directory, host.settingFiles.mapValues(\.contents))
+    let reread = isResumed || keys.contains(SettingKey.scheduler) ? directory.schedulerFile : nil
     let apply: HostStep = [
       Self.writeFiles(keys, files, in: directory), .save(changed),
       HostProcesses(changed).applyChangedFlags(rereading: reread),
@@ -150,9 +137,8 @@ public struct HostSettings: Sendable {
     return observe.then { host in
       let (rollout, stored) = (records.settingsRollout, records.reports[record.uid])
       var current = stored ?? HostAgentReport(version: "")
-      (current.version, current.hasHostCertificates) = (
-        ProductVersion.text, host.certificates.hasHostUID
-      )
+      current.version = ProductVersion.text
+      current.hasHostCertificates = host.certificates.hasHostUID
       let usesCAs =
         host.certificates.authorities == records.authorities && host.certificates.usesCurrentSigners
       current.caGeneration = usesCAs ? records.authorities?.generation ?? 0 : 0
@@ -199,53 +185,45 @@ public struct HostSettings: Sendable {
     // Without the lock, the records were outdated. A report that is based on them could overwrite
     // a failure that this host has reported.
     let turn = lock.then { host in
-      host.settings.map { settings in
-        .withReplacementLock(withLocalValues { apply(settings, $0, $1, record, base, $2) })
-      } ?? []
+      host.settings.map { .withReplacementLock(apply($0, as: record, reporting: base)) } ?? []
     }
     return HostStep.lockCommands().then { .when($0.files.plan == plan, turn) }
   }
 
-  private func apply(
-    _ received: ClusterSettings, _ applied: AppliedSettings, _ values: [String: String],
-    _ record: Host,
-    _ base: HostAgentReport, _ host: HostState
-  ) -> HostStep {
-    let (changes, overrides) = received.differences(with: values, inherited: applied.inherited)
-    @Sendable func finish(_ state: HostAgentReport.State, _ error: (any Error)?) -> HostStep {
-      var report = base
-      (report.settingsID, report.overrides) = (received.id, overrides)
-      (report.state, report.reason) = (state, error?.messageWithoutAdvice ?? "")
-      return [
-        error == nil
-          ? .log(
-            .info, "applied the cluster settings", ["changed": changes.keys.sorted().commaSeparated]
-          )
-          : .log(.warning, "failed to apply the cluster settings", ["error": report.reason]),
-        .update {
-          if state == .waiting { $0.memory.nextSettingsAttempt = $0.clock.instant + .seconds(5) }
-        },
-        save(report, of: record),
+  private func apply(_ settings: ClusterSettings, as record: Host, reporting base: HostAgentReport)
+    -> HostStep
+  {
+    withLocalValues { applied, values, host in
+      let (changes, overrides) = settings.differences(with: values, inherited: applied.inherited)
+      @Sendable func report(_ state: HostAgentReport.State, _ reason: String = "") -> HostStep {
+        var report = base
+        (report.settingsID, report.overrides) = (settings.id, overrides)
+        (report.state, report.reason) = (state, reason)
+        let changed = changes.keys.sorted().commaSeparated
+        let log: HostStep =
+          state == .applied
+          ? .log(.info, "applied the cluster settings", ["changed": changed])
+          : .log(.warning, "failed to apply the cluster settings", ["error": reason])
+        return [log, save(report, of: record)]
+      }
+      let file = host.directory.appliedSettingsFile
+      var completed = settings
+      completed.id += "/\(record.roles)"
+      let change = write(
+        changes, files: settings.fileContents, isResumed: applied.isInProgress, host)
+      let steps: HostStep = [
+        applied.beginning(changes, local: values).map { [.write($0.json, to: file), change] } ?? [],
+        .write(AppliedSettings(completed: completed).json, to: file),
       ]
-    }
-    var settings = received
-    settings.id += "/\(record.roles)"
-    let steps = HostStep.forEach(applied.steps(to: settings, local: values)) {
-      switch $0 {
-      case .record(let applied): .write(applied.json, to: host.directory.appliedSettingsFile)
-      case .write(let changes):
-        write(changes, files: received.fileContents, isResumed: applied.isInProgress, host)
+      let restartsMembers = changes[SettingKey.quota] != nil && !plan.members.isEmpty
+      return HostStep.when(restartsMembers, HostUpgrade(plan).requireAllMembersServing).then { _ in
+        steps.then({ _ in report(.applied) }, orElse: { report(.failed, $0.messageWithoutAdvice) })
+      } orElse: { error in
+        let delay = HostStep.update {
+          $0.memory.nextSettingsAttempt = $0.clock.instant + .seconds(5)
+        }
+        return [delay, report(.waiting, error.messageWithoutAdvice)]
       }
-    }
-    let restartsMembers = changes[SettingKey.quota] != nil && !plan.members.isEmpty
-    return HostStep.when(restartsMembers, HostUpgrade(plan).requireAllMembersServing).then { _ in
-      steps.then { _ in
-        finish(.applied, nil)
-      } orElse: {
-        finish(.failed, $0)
-      }
-    } orElse: {
-      finish(.waiting, $0)
     }
   }
 
@@ -254,8 +232,4 @@ public struct HostSettings: Sendable {
       ? .withStore(of: plan, Self.save(report, of: record))
       : BootstrapClient(plan).callAnyServer(.report, report.json)
   }
-}
-
-extension ClusterSettings {
-  public var fileContents: [String: Bytes] { files.compactMapValues(Base64.decode) }
 }

@@ -1,12 +1,14 @@
 /// The progress of one update of the cluster settings. Hosts apply it one at a time, and none
 /// starts after one has failed.
-public struct SettingsRollout: Hashable, Sendable {
-  public let id: String
-  private let hosts: HostList
-  private let reports: [String: HostAgentReport]
-  private let lockHolder: String?
+struct SettingsRollout: Hashable, Sendable {
+  let id: String
+  let hosts: HostList
+  /// The hosts' reports by uid.
+  let reports: [String: HostAgentReport]
+  /// The uid of the host that is applying the settings.
+  let lockHolder: String?
 
-  public enum State: Hashable, Sendable {
+  enum State: Hashable, Sendable {
     case applied(overrides: [String])
     case applying
     /// The host is off, or is waiting for other hosts.
@@ -15,13 +17,7 @@ public struct SettingsRollout: Hashable, Sendable {
     case failed(String)
   }
 
-  /// `reports` are by uid, and `lockHolder` is the uid of the host that is applying the settings.
-  public init(id: String, hosts: HostList, reports: [String: HostAgentReport], lockHolder: String?)
-  {
-    (self.id, self.hosts, self.reports, self.lockHolder) = (id, hosts, reports, lockHolder)
-  }
-
-  public func state(of host: Host) -> State {
+  func state(of host: Host) -> State {
     if lockHolder == host.uid { return .applying }
     guard let report = reports[host.uid], report.settingsID == id else { return .pending }
     switch report.state {
@@ -31,14 +27,14 @@ public struct SettingsRollout: Hashable, Sendable {
     }
   }
 
-  public var failedHost: Host? {
+  var failedHost: Host? {
     hosts.hosts.first { if case .failed = state(of: $0) { true } else { false } }
   }
 
   /// Whether a host is applying the settings now. A removed host's lock does not count.
-  public var isLocked: Bool { hosts.hosts.contains { $0.uid == lockHolder } }
+  var isLocked: Bool { hosts.hosts.contains { $0.uid == lockHolder } }
 
-  public func mayStart(_ host: Host) -> Bool {
+  func mayStart(_ host: Host) -> Bool {
     failedHost == nil && (!isLocked || lockHolder == host.uid)
   }
 }

@@ -1,4 +1,5 @@
 public import Base
+import EtcdAPI
 import JSON
 import NodeNetworkCore
 
@@ -21,6 +22,32 @@ public struct SettingsUpdate: Sendable {
   public init(_ plan: ClusterPlan) throws {
     if plan.membership != nil { try plan.requireControlPlane() }
     self.plan = plan
+  }
+
+  /// Adds the options of `settings set`.
+  public mutating func request(_ options: ClusterOptions) throws(InvalidFlagError) {
+    lists = options.lists
+    changes[SettingKey.quota] = options.storeQuotaBytes?.description
+    changes[SettingKey.proxyMode] = options.proxyMode.map { $0?.rawValue ?? "" }
+    changes[SettingKey.overlay] = options.overlay.map { $0 == .hostRoutes ? "" : $0.rawValue }
+    let flags = lists[.agentFlags].added + lists[.apiServerFlags].added
+    guard !flags.contains(where: { $0.contains(byte: "\n") }) else {
+      throw InvalidFlagError("the value of a flag must not contain a line break")
+    }
+    for name in NodeSettings.flagsOfOneNode
+    where lists.settingKeys.contains(SettingKey.agentFlag + name) {
+      throw InvalidFlagError(
+        name == "node-external-ip"
+          ? "--agent-flag: use 'keelson up --external-address' on each host instead"
+          : "--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
+    }
+  }
+
+  /// Adds an operand of `settings unset`, which names a setting or one entry of it.
+  public mutating func unset(_ name: String) throws(InvalidFlagError) {
+    let prefixes = [SettingKey.stubDomains + ".", SettingKey.trustedRanges + "."]
+    let isEntry = name.contains(byte: "=") || prefixes.contains { name.hasPrefix(bytes: $0) }
+    if isEntry { try lists.unset(name) } else { changes[name] = "" }
   }
 
   public var show: HostStep {
@@ -52,14 +79,12 @@ public struct SettingsUpdate: Sendable {
         var settings = try updated(host.settings ?? ClusterSettings(), local: local)
         settings.id = String(host.nonce.prefix(16))
         // Flags that are valid on their own may conflict with each other.
-        var changed = plan
-        changed.setSettingValues(settings.values)
+        let validate = HostStep.file(.validate(.settings(plan.withSettingValues(settings.values))))
         host.contents = Bytes(settings.json.text())
-        let seal: HostStep = [.file(.validate(.settings(changed))), .keys(.seal)]
-        return seal.then { [id = settings.id] in
-          let value = EncryptedClusterSettings(id: id, sealed: $0.contents ?? Bytes()).json
-          return .store(
-            .commit($0.records.transaction([.put(ClusterRecords.settingsKey.text, value)])))
+        return HostStep.sequence([validate, .keys(.seal)]).then { [id = settings.id] in
+          let value = EncryptedClusterSettings(id: id, text: Base64.encode($0.contents ?? Bytes()))
+          let put = RequestOp.put(ClusterRecords.settingsKey.text, value.json)
+          return .store(.commit($0.records.transaction([put])))
         }
       }
     }
@@ -77,13 +102,18 @@ public struct SettingsUpdate: Sendable {
         throw CommandError(
           "the cluster is not running on this host", advice: "start it with '\(plan.startCommand)'")
       }
-      let settings = try updated(ClusterSettings(), local: local)
+      // An interrupted command has saved its change, but left components with the older flags.
+      let isRepeated = host.table(of: plan).rows.contains {
+        !$0.isAddOn && host.processes[$0.name]?.hasSameFlags(of: $0) == false
+      }
+      let settings = try updated(ClusterSettings(), local: local, isRepeated: isRepeated)
       let restartsMembers = settings.values[SettingKey.quota] != nil
       return [
         .when(restartsMembers, HostUpgrade(plan).requireAllMembersServing).recovering {
           throw CommandError($0.messageWithoutAdvice, advice: "start that member first")
         },
-        HostSettings(plan).write(settings.values, files: files, host),
+        HostSettings(plan).write(
+          settings.values, files: files, isResumed: settings.values.isEmpty, host),
         .when(
           plan.isStoreOnly && settings.values.keys.contains { $0 != SettingKey.quota },
           .report("sidecars", "get the new settings at their next start")),
@@ -94,24 +124,24 @@ public struct SettingsUpdate: Sendable {
       throw CommandError(
         "another command has changed the cluster", advice: "run this command again")
     }
-    return [lock, .process(.read([])), .withReplacementLock(update)]
+    let inspect = HostStep.decide { .process(.inspect($0.table(of: plan))) }
+    return [lock, .withReplacementLock([inspect, update])]
   }
 
-  /// Returns the settings with the requested changes. `local` are this host's values.
-  public func updated(_ current: ClusterSettings, local: [String: String]) throws -> ClusterSettings
+  /// Returns the settings with the requested changes. `local` are this host's values. With
+  /// `isRepeated`, settings may have been unset already.
+  func updated(_ current: ClusterSettings, local: [String: String], isRepeated: Bool = false) throws
+    -> ClusterSettings
   {
-    var (settings, merged, changes) = (current, plan, changes)
-    merged.setSettingValues(settings.values)
-    try lists.apply(to: &merged)
+    var (settings, merged, changes) = (current, plan.withSettingValues(current.values), changes)
+    try lists.apply(to: &merged, isRepeated: isRepeated)
     for key in lists.settingKeys { changes[key] = merged.settingValues[key] ?? "" }
     for (key, value) in changes.sorted(by: <) {
-      guard
-        !value.isEmpty || SettingKey.withDefaultValue.contains(key)
-          || (settings.values[key] ?? local[key]) != nil
-      else {
+      let isSet = (current.values[key] ?? local[key]) != nil
+      if value.isEmpty, !isSet, !isRepeated, !SettingKey.withDefaultValue.contains(key) {
         throw InvalidFlagError(
-          "the setting \"\(key)\" is not set; see 'keelson settings', or finish an interrupted change with 'keelson settings retry'"
-        )
+          "the setting \"\(key)\" is not set; see 'keelson settings', or finish an interrupted "
+            + "change with 'keelson settings retry'")
       }
       settings.set(key, to: value, local: local[key])
       settings.files[key] = files[key].map { Base64.encode($0) }
@@ -135,36 +165,27 @@ public struct SettingsUpdate: Sendable {
 
   /// Ends when a host has failed, or when no running host is left to apply the settings.
   private func awaitHosts(applied: Set<String>, lastProgress: Instant) -> HostStep {
-    HostStep.store(.readRecords).then { host in
-      let (records, rollout, now) = (host.records, host.records.settingsRollout, host.clock.instant)
-      let new = records.hostList.hosts.filter {
+    let pause = HostStep.sleep(.milliseconds(200))
+    // A store member may be restarting.
+    let read = HostStep.store(.readRecords).retrying(
+      within: .seconds(120), every: .milliseconds(200))
+    return read.then { host in
+      let (rollout, now) = (host.records.settingsRollout, host.clock.instant)
+      let new = rollout.hosts.hosts.filter {
         guard case .applied = rollout.state(of: $0) else { return false }
         return !applied.contains($0.name)
       }.map(\.name)
-      let holder = records.settingsLockHolder.flatMap { records.reports[$0] }
+      let holder = rollout.lockHolder.flatMap { rollout.reports[$0] }
       let isApplying =
         rollout.isLocked && (holder?.state != .waiting || holder?.settingsID != rollout.id)
       let progress = isApplying || !new.isEmpty ? now : lastProgress
       let isDone =
-        applied.count + new.count >= records.hostList.hosts.count || rollout.failedHost != nil
+        applied.count + new.count >= rollout.hosts.hosts.count || rollout.failedHost != nil
         || !rollout.isLocked && now - progress > Self.idleTimeout
       return [
         .forEach(new) { .effect(.message(.notice("\($0) has applied the settings"))) },
-        .when(
-          !isDone,
-          [
-            .sleep(.milliseconds(200)),
-            awaitHosts(applied: applied.union(new), lastProgress: progress),
-          ]),
+        .when(!isDone, [pause, awaitHosts(applied: applied.union(new), lastProgress: progress)]),
       ]
-    } orElse: { error in
-      .decide { host in
-        // A store member may be restarting.
-        guard host.clock.instant - lastProgress < .seconds(120) else { throw error }
-        return [
-          .sleep(.milliseconds(200)), awaitHosts(applied: applied, lastProgress: lastProgress),
-        ]
-      }
     }
   }
 
@@ -192,10 +213,8 @@ public struct SettingsUpdate: Sendable {
     let rows = values.filter { !$0.value.isEmpty }.sorted(by: <).map { key, value in
       guard SettingKey.files[key] == nil else { return [key, "sha256:" + value.prefix(12)] }
       if key == SettingKey.stubDomains { return [key, value] }
-      return [
-        key,
-        value.split(byte: "\n").map { String($0.split(atFirst: "=")?.after ?? $0) }.commaSeparated,
-      ]
+      let flags = value.split(byte: "\n").map { String($0.split(atFirst: "=")?.after ?? $0) }
+      return [key, flags.commaSeparated]
     }
     return TextTable.kubectl.text([["SETTING", "VALUE"]] + rows)
   }
