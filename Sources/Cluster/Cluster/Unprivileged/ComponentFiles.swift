@@ -13,6 +13,8 @@ struct ComponentFiles {
   let cluster: ClusterDirectory
   private let arguments: [String]
 
+  private static let publicSuffixes = [".crt", ".pub", ".denied.json"]
+
   /// Returns nil for a component that needs root. `arguments` begin with the subcommand.
   init?(_ arguments: [String], in cluster: ClusterDirectory) {
     guard let user = arguments.first.flatMap(ComponentUser.init) else { return nil }
@@ -28,7 +30,19 @@ struct ComponentFiles {
 
   /// Lets all components list `pki` and read its public files.
   static func grantCertificateAccess(in cluster: ClusterDirectory) throws(Errno) {
-    try allowListing(of: cluster.pki)
+    var directories = [cluster.pki]
+    while let directory = directories.popLast() {
+      try setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
+      for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
+        // Another process may be renaming a file.
+        guard let status = try? Files.status(path, followLinks: false) else { continue }
+        if status.kind == .directory {
+          directories.append(path)
+        } else if status.mode & 0o004 == 0, publicSuffixes.contains(where: path.hasSuffix) {
+          try Files.setMode(path, 0o644)
+        }
+      }
+    }
   }
 
   /// Gives the component's keys to its user.
@@ -64,7 +78,11 @@ struct ComponentFiles {
   func grantStateOwnership() throws {
     for path in stateDirectories {
       try Files.makeDirectories(path)
-      try grantTreeOwnership(try resolvedDirectory(path))
+      let root = try resolvedDirectory(path)
+      try DirectoryWalk.visit(root) { entry throws(Errno) in
+        if entry.status.owner != user.id { try entry.setOwner(user.id) }
+      }
+      try Files.setOwner(root, user: user.id, group: user.id)
     }
     for path in stateFiles {
       try Files.open(path, [.read, .create]).close()
@@ -79,28 +97,6 @@ struct ComponentFiles {
       try Self.setAccess(path, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
     }
     try grantAuditLogAccess()
-  }
-
-  private static func allowListing(of directory: String) throws(Errno) {
-    try setAccess(directory, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
-    for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
-      // Another process may be renaming a file.
-      guard let status = try? Files.status(path, followLinks: false) else { continue }
-      if status.kind == .directory {
-        try allowListing(of: path)
-      } else if status.mode & 0o004 == 0,
-        [".crt", ".pub", ".denied.json"].contains(where: path.hasSuffix)
-      {
-        try Files.setMode(path, 0o644)
-      }
-    }
-  }
-
-  private func grantTreeOwnership(_ path: String) throws(Errno) {
-    try DirectoryWalk.visit(path) { entry throws(Errno) in
-      if entry.status.owner != user.id { try entry.setOwner(user.id) }
-    }
-    try Files.setOwner(path, user: user.id, group: user.id)
   }
 
   /// Gives the audit log and its directory to the component's user. Log rotation needs write access
@@ -129,10 +125,8 @@ struct ComponentFiles {
   {
     let status = try Files.status(path)
     guard (status.owner, status.group, status.mode) != (user, group, mode) else { return }
-    let file = try Files.open(path, .read)
-    try Files.setOwner(try Files.linkTarget(file.procPath), user: user, group: group)
+    try Files.setOwner(try Files.realPath(path), user: user, group: group)
     try Files.setMode(path, mode)
-    try file.close()
   }
 
   // MARK: - The root directory
@@ -161,7 +155,7 @@ struct ComponentFiles {
     // Copy a key that is a symbolic link, because its target may be outside `pki`.
     for key in namedFiles
     where try isInPKI(key) && Files.status(key, followLinks: false).kind == .link {
-      try root.addFile(try Files.read(key), at: try Self.resolvedPath(key))
+      try root.addFile(try Files.read(key), at: try Files.realPath(key))
     }
     return copies.filter { !$0.hasPrefix(bytes: cluster.path + "/") }
   }
@@ -169,14 +163,8 @@ struct ComponentFiles {
   private static func isReadableByAll(_ path: String) throws -> Bool {
     let directory = Files.directory(of: path)
     // A symbolic link may point to a directory that is not in the private root.
-    guard try directory == "/etc" || resolvedPath(path) == path else { return false }
+    guard try directory == "/etc" || Files.realPath(path) == path else { return false }
     return try Files.status(path).mode & 0o004 != 0 && Files.status(directory).mode & 0o001 != 0
-  }
-
-  private static func resolvedPath(_ path: String) throws(Errno) -> String {
-    let file = try Files.open(path, .read)
-    defer { extendLifetime(file) }
-    return try Files.linkTarget(file.procPath)
   }
 
   // MARK: - The command line
@@ -234,4 +222,13 @@ struct ComponentFiles {
   private func isInPKI(_ path: String) -> Bool { path.hasPrefix(bytes: cluster.pki + "/") }
 
   private func isKey(_ path: String) -> Bool { path.hasSuffix(bytes: ".key") && isInPKI(path) }
+}
+
+extension Files {
+  /// Returns the path of a readable file without symbolic links.
+  static func realPath(_ path: String) throws(Errno) -> String {
+    let file = try open(path, .read)
+    defer { extendLifetime(file) }
+    return try linkTarget(file.procPath)
+  }
 }

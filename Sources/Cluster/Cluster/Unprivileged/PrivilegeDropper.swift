@@ -9,7 +9,6 @@ import Linux
 /// The component switches itself, so that this works under a supervisor of any version, and in a
 /// static pod.
 public enum PrivilegeDropper {
-
   /// Switches to the unprivileged user if the arguments contain the flag. Returns the arguments
   /// without the flag, and with the paths that the component must read.
   public static func dropPrivileges(ifRequestedBy arguments: [String]) throws -> [String] {
@@ -44,10 +43,7 @@ public enum PrivilegeDropper {
   /// Describes the components that run as root although they should not, or returns nil.
   static func runningAsRootProblem(
     in cluster: ClusterDirectory, includingAddOns: Bool = true, ageSecondsMin: Int64 = 0
-  )
-    throws
-    -> (text: String, fix: String)?
-  {
+  ) throws -> (text: String, fix: String)? {
     let processes = try ClusterProcesses(directory: cluster)
     let privileged = try ProcessTable(in: cluster).rows.filter {
       try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil

@@ -12,18 +12,16 @@ extension ReloadedFileCopies {
 
   /// Updates the copies that exist, and returns a problem for each that may be outdated.
   func updateExisting() -> [OperationalProblem] {
-    var problems: [OperationalProblem] = []
-    for file in files where Files.exists(copyPath(of: file)) {
-      do throws(Errno) {
+    files.filter { Files.exists(copyPath(of: $0)) }.compactMap { file in
+      do {
         try update(file)
+        return nil
       } catch {
-        let message = "cannot reload \(file.path); its previous contents still apply: \(error)"
-        problems.append(
-          OperationalProblem(
-            .other, message, fix: "check that the file exists, and that \(directory) is writable"))
+        return OperationalProblem(
+          .other, "cannot reload \(file.path); its previous contents still apply: \(error)",
+          fix: "check that the file exists, and that \(directory) is writable")
       }
     }
-    return problems
   }
 
   private func update(_ file: FlagReferencedFile) throws(Errno) {
