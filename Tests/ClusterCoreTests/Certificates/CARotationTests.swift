@@ -1,6 +1,7 @@
 import Base
-import ClusterCore
 import Testing
+
+@testable import ClusterCore
 
 private let day: Int64 = 86_400_000
 
@@ -31,53 +32,43 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   private let settings = CertificateValidity()
 
   /// Performs all steps that are due, as the host does, and returns them.
-  private func runDueSteps(_ rotation: inout CARotationState, onDay today: Int64)
+  private func runDueSteps(_ rotation: inout CARotationState, onDay today: Int64) throws
     -> [CARotationState.Step]
   {
-    var performed: [CARotationState.Step] = []
-    while let step = rotation.dueStep(at: time(day: today), under: settings) {
-      performed.append(step)
-      switch step {
-      case .introduce: rotation.successor = lifetime(today, today + 3650)
-      case .promote:
-        guard let successor = rotation.successor else { return performed }
-        rotation = CARotationState(
-          signer: successor, predecessors: [rotation.signer] + rotation.predecessors)
-      case .retire(let index): rotation.predecessors.remove(at: index)
-      case .withdraw: rotation.successor = nil
-      }
-    }
-    return performed
+    let plan = CARotationPlan(now: time(day: today), validity: settings)
+    let steps = try plan.steps(from: rotation, isRequested: false)
+    for step in steps { rotation.apply(step, at: plan.now, under: settings) }
+    return steps
   }
 
-  @Test func `a new CA is trusted for one leaf validity period before it signs`() {
+  @Test func `a new CA is trusted for one leaf validity period before it signs`() throws {
     var rotation = CARotationState(signer: lifetime(0, 3650))
     var days: [Int64: [CARotationState.Step]] = [:]
     for today in 0..<Int64(4800) {
-      let steps = runDueSteps(&rotation, onDay: today)
+      let steps = try runDueSteps(&rotation, onDay: today)
       if !steps.isEmpty { days[today] = steps }
     }
     #expect(days == [2434: [.introduce], 2799: [.promote], 3650: [.retire(0)]])
   }
 
   @Test
-  func `after any downtime, the signing CA is valid and no expired CA is trusted`() {
+  func `after any downtime, the signing CA is valid and no expired CA is trusted`() throws {
     var random = PRNG(seed: 1)
     for _ in 0..<200 {
       var (rotation, today) = (CARotationState(signer: lifetime(0, 3650)), Int64(0))
       for _ in 0..<40 {
         today += Int64(random.randomBelow(random.randomBelow(2) == 0 ? 400 : 6000))
-        _ = runDueSteps(&rotation, onDay: today)
+        _ = try runDueSteps(&rotation, onDay: today)
         #expect(rotation.signer.end > time(day: today + 300))
         #expect(rotation.predecessors.allSatisfy { $0.end > time(day: today) })
       }
     }
   }
 
-  @Test func `a new CA that was created while the clock was ahead is withdrawn`() {
+  @Test func `a new CA that was created while the clock was ahead is withdrawn`() throws {
     var rotation = CARotationState(signer: lifetime(0, 3650))
-    #expect(runDueSteps(&rotation, onDay: 2500) == [.introduce])
-    #expect(runDueSteps(&rotation, onDay: 10) == [.withdraw])
+    #expect(try runDueSteps(&rotation, onDay: 2500) == [.introduce])
+    #expect(try runDueSteps(&rotation, onDay: 10) == [.withdraw])
     #expect(rotation.nextManualStep == .introduce)
   }
 

@@ -60,8 +60,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     )
     report.caGeneration = reported
     let node = record("n", 2, .node)
-    plan.hosts = CARotationPlan.HostRotationProgress(
-      HostList([record("a", 1), node]), excluding: "a", reports: [node.uid: report], generation: 2)
+    plan.hosts = .init([node], reports: [node.uid: report], generation: 2)
     return plan
   }
 

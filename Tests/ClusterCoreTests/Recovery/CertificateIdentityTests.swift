@@ -134,4 +134,18 @@ import Testing
     #expect(roles.filter { access(of: $0, to: key) == "readwrite" } == writers)
     #expect(roles.filter { access(of: $0, to: key) == "read" } == readers)
   }
+
+  @Test func `a reconciler's role is never changed, and never overlaps another one`() throws {
+    let cluster = try TestCluster()
+    func add(_ name: String, actual: String) throws -> HostStep {
+      let step = DefaultCertificateRoles.add(
+        "reconciler:" + name, desired: Bytes("/in/"), actual: Bytes(actual), state: Bytes("/state/")
+      )
+      return .withStore(of: try cluster.plan(), step)
+    }
+    for name in ["a", "a", "b"] { try cluster.run(add(name, actual: "/out/")) }
+    #expect(try cluster.failure(of: add("a", actual: "/other/")).contains("different permissions"))
+    #expect(try cluster.failure(of: add("c", actual: "/out/c/")).contains("overlaps"))
+    #expect(cluster.store.roles.json?["roles"]?.array?.count == 7)
+  }
 }

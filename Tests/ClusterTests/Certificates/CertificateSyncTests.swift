@@ -25,9 +25,9 @@ import Testing
   func sync(_ configure: (inout CertificateSyncOptions) -> Void = { _ in }) throws
     -> CertificateOutcome
   {
-    var sync = CertificateSync(plan: plan, directory: directory)
-    configure(&sync.options)
-    return try sync.run()
+    var options = CertificateSyncOptions()
+    configure(&options)
+    return try CertificateSync.run(plan, in: directory, options)
   }
 
   func leaf(_ name: String) throws -> Certificate {
@@ -104,7 +104,7 @@ import Testing
   @Test func `a shorter validity replaces the certificates immediately`() throws {
     var shorter = plan
     shorter.certificateValidity.leafValidity = .seconds(86_400)
-    let names = try replaced { _ = try CertificateSync(plan: shorter, directory: directory).run() }
+    let names = try replaced { _ = try CertificateSync.run(shorter, in: directory, .init()) }
     #expect(names == Set(leaves.map(\.name)))
   }
 
@@ -214,7 +214,7 @@ import Testing
     var plan = ClusterPlan.of(.sample(1), servers: [])
     plan.membership?.apiAddress = IPv4Address("192.0.2.100")
     plan.membership?.apiNames = ["api.example.com", "203.0.113.9"]
-    _ = try CertificateSync(plan: plan, directory: directory).run()
+    _ = try CertificateSync.run(plan, in: directory, .init())
     let server = try leaf("api/apiserver-1")
     #expect(["192.0.2.1", "192.0.2.100", "203.0.113.9"].allSatisfy(server.covers(address:)))
     #expect(server.covers(hostName: "api.example.com"))

@@ -12,31 +12,39 @@ import Linux
 struct CertificateSync {
   let plan: ClusterPlan
   let directory: ClusterDirectory
-  var options = CertificateSyncOptions()
+  let options: CertificateSyncOptions
+  let now = Machine.wallTime()
+  var outcome = CertificateOutcome()
 
   private var files: PKIDirectory { PKIDirectory(cluster: directory) }
-  private var settings: CertificateValidity { plan.certificateValidity }
 
-  /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently. A failure in
-  /// one trust domain does not block the others, and is thrown at the end.
-  func run() throws -> CertificateOutcome {
-    let lock = try Files.acquireLock(directory.pkiLock)
-    let now = Machine.wallTime()
-    var outcome = CertificateOutcome()
+  /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently.
+  static func run(
+    _ plan: ClusterPlan, in directory: ClusterDirectory, _ options: CertificateSyncOptions
+  )
+    throws -> CertificateOutcome
+  {
+    try directory.withFilesLocked {
+      var sync = Self(plan: plan, directory: directory, options: options)
+      try sync.syncAll()
+      return sync.outcome
+    }
+  }
+
+  /// A failure in one trust domain does not block the others, and is thrown at the end.
+  private mutating func syncAll() throws {
     var failures: [CommandError] = []
     let environment = try HostEnvironment(of: plan, in: directory)
-    let leaves =
-      options.scope == .authorities ? [] : LeafCertificateSpec.all(of: plan, in: environment)
+    let hasLeaves = options.scope != .authorities
+    let leaves = hasLeaves ? LeafCertificateSpec.all(of: plan, in: environment) : []
     for domain in plan.domains {
       do {
-        let signer = try syncCAs(domain, at: now, &outcome)
-        for leaf in leaves where leaf.domain == domain {
-          try syncLeaf(leaf, by: signer, at: now, &outcome)
-        }
-        if domain == plan.effectiveDomain(for: .api), options.scope != .authorities,
-          !plan.isStoreOnly
-        {
-          try updateKubeconfig()
+        let signer = try syncCAs(domain)
+        for leaf in leaves where leaf.domain == domain { try syncLeaf(leaf, by: signer) }
+        if hasLeaves, !plan.isStoreOnly, domain == plan.effectiveDomain(for: .api) {
+          let config = try Kubeconfig.makeSelfContained(
+            plan, directory: directory, read: Files.read)
+          try Files.update(directory.kubeconfig, to: config.encoded)
         }
       } catch let failure as CommandError {
         failures.append(failure)
@@ -50,28 +58,30 @@ struct CertificateSync {
       try host.updateKubeconfigAndCAs(of: bundle)
     }
     try restartOutdatedControllerManagers()
-    try lock.unlock()
-    return outcome
   }
 
   /// Creates or rotates the domain's CAs as needed, and returns the signing CA.
-  private func syncCAs(
-    _ domain: TrustDomain, at now: WallTime, _ outcome: inout CertificateOutcome
-  ) throws -> CertificateAuthority {
-    var authorities =
-      try TrustDomainCAs(reading: domain, from: files) ?? createCA(domain, at: now, &outcome)
-    if !options.replacesInvalid { try checkClock(now, against: authorities) }
+  private mutating func syncCAs(_ domain: TrustDomain) throws -> CertificateAuthority {
+    var authorities = try TrustDomainCAs(reading: domain, from: files) ?? createCA(domain)
+    // A host with a wrong clock must not replace valid certificates with expired ones.
+    let start = authorities.signer.certificate.notBefore
+    guard start <= now || options.replacesInvalid else {
+      throw CommandError(
+        "the CA certificate \(directory.certificateFile(domain.caName)) is not valid before "
+          + "\(start.rfc3339), but this host's clock shows \(now.rfc3339)",
+        advice: "correct the clock; if it is already correct, run 'keelson certs replace-ca'")
+    }
     guard options.scope != .leaves else { return authorities.signer }
     try authorities.moveSignerFirst()
-    var rotation = CARotationPlan(now: now, validity: settings)
+    var rotation = CARotationPlan(now: now, validity: plan.certificateValidity)
     (rotation.hosts, rotation.isForced) = (options.hosts, options.isForced)
+    let (state, isRequested) = (authorities.rotationState, options.rotated.contains(domain))
     let steps =
       options.replacesInvalid
-      ? rotation.replacementSteps(from: authorities.rotationState)
-      : try rotation.steps(
-        from: authorities.rotationState, isRequested: options.rotated.contains(domain))
+      ? rotation.replacementSteps(from: state)
+      : try rotation.steps(from: state, isRequested: isRequested)
     for step in steps {
-      try authorities.apply(step, settings: settings, now: now)
+      try authorities.apply(step, settings: plan.certificateValidity, now: now)
       outcome.steps.append((domain, step))
       if step == .introduce { outcome.issuedCount += 1 }
     }
@@ -79,11 +89,7 @@ struct CertificateSync {
     return authorities.signer
   }
 
-  private func createCA(
-    _ domain: TrustDomain, at now: WallTime, _ outcome: inout CertificateOutcome
-  ) throws
-    -> TrustDomainCAs
-  {
+  private mutating func createCA(_ domain: TrustDomain) throws -> TrustDomainCAs {
     guard options.createsMissingCAs else {
       throw CommandError(
         "the CA certificate \(directory.certificateFile(domain.caName)) and its key are missing",
@@ -93,47 +99,23 @@ struct CertificateSync {
     }
     outcome.domainsWithNewCA.append(domain)
     outcome.issuedCount += 1
-    return try TrustDomainCAs(creating: domain, in: files, settings: settings, now: now)
+    return try .init(creating: domain, in: files, settings: plan.certificateValidity, now: now)
   }
 
-  /// Prevents a host with a wrong clock from replacing valid certificates with expired ones.
-  private func checkClock(_ now: WallTime, against authorities: TrustDomainCAs) throws {
-    let start = authorities.signer.certificate.notBefore
-    guard now < start else { return }
-    let path = directory.certificateFile(authorities.domain.caName)
-    throw CommandError(
-      "the CA certificate \(path) is not valid before \(start.rfc3339), "
-        + "but this host's clock shows \(now.rfc3339)",
-      advice: "correct the clock; if it is already correct, run 'keelson certs replace-ca'")
-  }
-
-  private func syncLeaf(
-    _ leaf: LeafCertificateSpec, by signer: CertificateAuthority, at now: WallTime,
-    _ outcome: inout CertificateOutcome
-  ) throws {
-    let certificate: Certificate
+  private mutating func syncLeaf(_ leaf: LeafCertificateSpec, by signer: CertificateAuthority)
+    throws
+  {
+    let validity = plan.certificateValidity.leafValidity
     if !options.renewsAll, let existing = try files.readLeafCertificate(leaf.name),
-      leaf.isSatisfied(
-        by: existing, signer: signer.certificate, at: now, validity: settings.leafValidity)
+      leaf.isSatisfied(by: existing, signer: signer.certificate, at: now, validity: validity)
     {
-      certificate = existing
-    } else {
-      let issued = try signer.issue(leaf.profile(at: now, validity: settings.leafValidity))
-      try files.write(issued, as: leaf.name)
-      certificate = issued.certificate
-      outcome.issuedCount += 1
-    }
-    outcome.nextDue = min(outcome.nextDue, certificate.lifetime.renewalTime)
-  }
-
-  private func updateKubeconfig() throws {
-    let desired = try Kubeconfig.makeSelfContained(plan, directory: directory) {
-      try Files.read($0)
-    }.encoded
-    if Files.exists(directory.kubeconfig), try Files.read(directory.kubeconfig) == desired {
+      outcome.nextDue = min(outcome.nextDue, existing.lifetime.renewalTime)
       return
     }
-    try Files.replace(directory.kubeconfig, with: desired)
+    let issued = try signer.issue(leaf.profile(at: now, validity: validity))
+    try files.write(issued, as: leaf.name)
+    outcome.issuedCount += 1
+    outcome.nextDue = min(outcome.nextDue, issued.certificate.lifetime.renewalTime)
   }
 
   /// Stops the controller managers that started before the CAs changed, so that the supervisor

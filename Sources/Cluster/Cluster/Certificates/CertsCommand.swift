@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 public import CommandKit
+import EventLoop
 import Linux
 
 extension Command {
@@ -17,9 +18,7 @@ extension Command {
   ) {
     .forClusterCommand("keelson certs list")
   } runOnCluster: { _, plan, directory, _ in
-    let table = try directory.withFilesLocked {
-      try CertificateTable(plan, directory: directory, now: Machine.wallTime())
-    }
+    let table = try directory.withFilesLocked { try CertificateTable(plan, directory: directory) }
     printOutput(table.text, terminator: "")
     return table.isHealthy ? 0 : 1
   }
@@ -29,10 +28,8 @@ extension Command {
   ) {
     .forClusterCommand("keelson certs renew")
   } runOnCluster: { _, plan, directory, loop in
-    try requireOwnership(of: directory)
-    let outcome = try await directory.run(
-      [.file(.readAll), HostCertificates(plan).renew(all: true)], loop: loop
-    ).certificates.outcome
+    let renew: HostStep = [.file(.readAll), HostCertificates(plan).renew(all: true)]
+    let outcome = try await change(directory, with: renew, loop: loop)
     printRotationSteps(outcome)
     printOutput(
       "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
@@ -52,11 +49,14 @@ extension Command {
       help: "continue even if hosts have not applied the previous step and lose access")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    let named = try values.operands.map { try trustDomain(ofCA: $0, in: plan) }
-    try requireOwnership(of: directory)
+    let named = try values.operands.map { name in
+      if let domain = plan.domains.first(where: { $0.caName == name }) { return domain }
+      let names = plan.domains.map(\.caName).joined(separator: ", ")
+      throw InvalidFlagError("unknown CA \"\(name)\": expected \(names)")
+    }
     let rotate = HostCertificates(plan).rotate(
       Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
-    let outcome = try await directory.run(rotate, loop: loop).certificates.outcome
+    let outcome = try await change(directory, with: rotate, loop: loop)
     printRotationSteps(outcome)
     let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(\.step)
     if steps.contains(.introduce) {
@@ -73,9 +73,8 @@ extension Command {
   ) {
     .forClusterCommand("keelson certs replace-ca")
   } runOnCluster: { _, plan, directory, loop in
-    try requireOwnership(of: directory)
-    let outcome = try await directory.run(HostCertificates(plan).replaceInvalidCAs, loop: loop)
-      .certificates.outcome
+    let outcome = try await change(
+      directory, with: HostCertificates(plan).replaceInvalidCAs, loop: loop)
     let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
     guard !replaced.isEmpty else {
       printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
@@ -90,7 +89,9 @@ extension Command {
     return 0
   }
 
-  private static func requireOwnership(of directory: ClusterDirectory) throws {
+  private static func change(_ directory: ClusterDirectory, with step: HostStep, loop: EventLoop)
+    async throws -> CertificateOutcome
+  {
     let owner = try Files.status(directory.clusterFile).owner
     guard owner == Machine.userID else {
       throw CommandError(
@@ -98,21 +99,12 @@ extension Command {
           + "who would not be able to read the files that this command creates",
         advice: "run this command as that user")
     }
+    return try await directory.run(step, loop: loop).certificates.outcome
   }
 
   private static func printRotationSteps(_ outcome: CertificateOutcome) {
     for (domain, step) in outcome.steps {
       printOutput("\(domain.caName): \(step.resultDescription)")
     }
-  }
-
-  private static func trustDomain(ofCA name: String, in plan: ClusterPlan) throws(InvalidFlagError)
-    -> TrustDomain
-  {
-    guard let domain = TrustDomain(rawValue: name), plan.domains.contains(domain) else {
-      let names = plan.domains.map(\.caName).joined(separator: ", ")
-      throw InvalidFlagError("unknown CA \"\(name)\": expected \(names)")
-    }
-    return domain
   }
 }

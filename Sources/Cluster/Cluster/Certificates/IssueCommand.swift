@@ -2,13 +2,10 @@ import Base
 import ClusterCore
 import CommandKit
 import Cryptography
-import EtcdAPI
-import EventLoop
 import JSON
 import KeelsonReconcilerCore
 import Linux
 import Objects
-import StoreClient
 
 extension Command {
   static let certsIssue = Command(
@@ -26,26 +23,38 @@ extension Command {
     flags.declare("out", .text, help: "directory for the certificate files (default ./NAME)")
     return flags
   } runOnCluster: { values, plan, directory, loop in
-    try await ReconcilerCertificate(values, plan: plan, cluster: directory).issue(loop: loop)
+    let (name, keys) = try reconciler(describedBy: values)
+    let output = try ReconcilerDirectory(values.nonEmptyText("out") ?? name)
+    // The lock also prevents concurrent runs of this command from overwriting each other's role.
+    let lock = try Files.acquireLock(directory.pkiLock)
+    let domain = plan.effectiveDomain(for: .storeClients)
+    guard Files.exists(directory.privateKeyFile(domain.caName)),
+      let authorities = try TrustDomainCAs(reading: domain, from: PKIDirectory(cluster: directory))
+    else {
+      throw CommandError(
+        "cannot issue the certificate: this host does not have the CA's private key",
+        advice: "run this command on a control plane host")
+    }
+    let role = DefaultCertificateRoles.reconcilerPrefix + name
+    let pair = try authorities.signer.issue(
+      LeafCertificateSpec.storeClientSpec(role, role: role)
+        .profile(at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity))
+    let addRole = DefaultCertificateRoles.add(
+      role, desired: keys.desired, actual: keys.actual, state: keys.state)
+    try await directory.run(.withStore(of: plan, addRole), loop: loop)
+    let trusted = try Files.read(directory.certificateFile(domain.caName))
+    try output.write(pair, trusted: trusted, endpoints: plan.advertisedEndpoints)
+    try lock.unlock()
+    let expiry = pair.certificate.notAfter.rfc3339
+    printOutput("Issued a certificate for the role \(role), valid until \(expiry).")
+    printOutput(
+      "To use the certificate, run the reconciler with KEELSON_DIR set to \(output.path).")
     return 0
   }
-}
 
-/// Issues a client certificate for one reconciler, and creates its access role in the store.
-private struct ReconcilerCertificate {
-  let plan: ClusterPlan
-  let cluster: ClusterDirectory
-  /// The name of the role, and the certificate's CN and O. Its prefix keeps it distinct from the
-  /// built-in roles and users.
-  let role: String
-  let keys: ReconcilerPrefixes
-  let directory: String
-
-  private static let files = (
-    authority: "ca.crt", certificate: "reconciler.crt", key: "reconciler.key"
-  )
-
-  init(_ values: FlagValues, plan: ClusterPlan, cluster: ClusterDirectory) throws {
+  private static func reconciler(describedBy values: FlagValues) throws -> (
+    String, ReconcilerPrefixes
+  ) {
     let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
     guard values.operands.count == 1, let name = values.operands.first,
       (1...50).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains)
@@ -55,6 +64,7 @@ private struct ReconcilerCertificate {
           + "use at most 50 lowercase letters, digits and hyphens")
     }
     let (desired, actual) = (values.text("desired"), values.text("actual"))
+    let keys: ReconcilerPrefixes
     do { keys = try ReconcilerPrefixes(desired: desired, actual: actual) } catch {
       throw InvalidFlagError(error.description)
     }
@@ -63,99 +73,36 @@ private struct ReconcilerCertificate {
         "the key prefixes in --desired and --actual cannot contain the reserved string {cn}; "
           + "choose a prefix without it")
     }
-    (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
-    directory = try resolvedDirectory(values.nonEmptyText("out") ?? name)
+    return (name, keys)
+  }
+}
+
+/// The directory with the files by which a custom reconciler connects to the store.
+private struct ReconcilerDirectory {
+  let path: String
+
+  init(_ name: String) throws {
+    path = try resolvedDirectory(name)
     // The client.json of a cluster's directory must not be replaced.
-    if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
+    if Files.exists(path + "/client.json"), !Files.exists(path + "/reconciler.key") {
       throw InvalidFlagError(
-        "refusing to overwrite \(directory)/client.json, which belongs to another client; "
+        "refusing to overwrite \(path)/client.json, which belongs to another client; "
           + "use --out to choose another directory")
     }
   }
 
-  func issue(loop: EventLoop) async throws {
-    let domain = plan.effectiveDomain(for: .storeClients)
-    // The lock also prevents concurrent runs of this command from overwriting each other's role.
-    let lock = try Files.acquireLock(cluster.pkiLock)
-    guard Files.exists(cluster.privateKeyFile(domain.caName)),
-      let authorities = try TrustDomainCAs(reading: domain, from: PKIDirectory(cluster: cluster))
-    else {
-      throw CommandError(
-        "cannot issue the certificate: this host does not have the CA's private key",
-        advice: "run this command on a control plane host")
-    }
-    let leaf = LeafCertificateSpec.reconcilerSpec(role: role, in: plan)
-    let pair = try authorities.signer.issue(
-      leaf.profile(at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity))
-    let client = try StoreClientFactory(plan: plan, directory: cluster, loop: loop).client()
-    try await addRole(client)
-    await client.close()
-    try writeClientFiles(pair)
-    try lock.unlock()
-    printOutput(
-      "Issued a certificate for the role \(role), valid until \(pair.certificate.notAfter.rfc3339)."
-    )
-    printOutput("To use the certificate, run the reconciler with KEELSON_DIR set to \(directory).")
-  }
-
-  private func addRole(_ client: StoreClient) async throws {
-    let document = try await client.certificateRoles().document
-    guard !document.isEmpty, let roles = try JSONValue(parsing: document)["roles"]?.array else {
-      throw CommandError(
-        "refusing to issue a certificate that would have full access to the store: "
-          + "no access rules (certificate roles) are configured",
-        advice: "run 'keelson store certificate-roles apply \(cluster.rolesFile)'")
-    }
-    let permissions = [
-      (keys.desired, "read"), (keys.actual, "readwrite"), (keys.state, "readwrite"),
+  func write(_ pair: CertifiedKey, trusted: Bytes, endpoints: [String]) throws {
+    let client: JSONValue = [
+      "endpoints": .strings(endpoints), "cacert": "ca.crt", "cert": "reconciler.crt",
+      "key": "reconciler.key",
     ]
-    let desiredRole: JSONValue = [
-      "name": .string(role),
-      "permissions": .array(
-        permissions.map { ["key": .string($0.text), "prefix": true, "access": .string($1)] }),
+    let files = [
+      ("reconciler.key", try pair.key.pem()), ("reconciler.crt", try pair.certificate.pem()),
+      ("ca.crt", trusted), ("client.json", Bytes(client.text(.indented) + "\n")),
     ]
-    if let existing = roles.first(where: { $0["name"]?.string == role }) {
-      guard existing != desiredRole else { return }
-      // Replacing the role would change the access of certificates that are in use.
-      throw CommandError(
-        "the certificate role \(role) (the access rules for this reconciler) "
-          + "already exists with different permissions",
-        advice:
-          "choose another reconciler name, or remove the role first (see 'keelson help roles')")
-    }
-    for other in roles {
-      guard let name = other["name"]?.string, name.hasPrefix(bytes: "reconciler:") else { continue }
-      let written = (other["permissions"]?.array ?? []).filter { $0["access"] != "read" }
-      // Equal prefixes are allowed, because each replica of a reconciler may have its own
-      // certificate.
-      for prefix in written.compactMap({ $0["key"]?.string }).map({ Bytes($0) })
-      where prefix != keys.actual
-        && (prefix.hasPrefix(keys.actual) || keys.actual.hasPrefix(prefix))
-      {
-        throw CommandError(
-          "--actual \(keys.actual.text) overlaps the key prefix \(prefix.text), which another "
-            + "reconciler (\(name)) writes to; the two would delete each other's keys",
-          advice: "choose another prefix, or first revoke the other reconciler's access "
-            + "(see 'keelson help roles')")
-      }
-    }
-    let updated: JSONValue = ["roles": .array(roles + [desiredRole])]
-    _ = try await client.applyCertificateRoles(document: Bytes(updated.text(.indented) + "\n"))
-  }
-
-  private func writeClientFiles(_ pair: CertifiedKey) throws {
-    let clientFile: JSONValue = [
-      "endpoints": .strings(plan.advertisedEndpoints), "cacert": .string(Self.files.authority),
-      "cert": .string(Self.files.certificate), "key": .string(Self.files.key),
-    ]
-    let contents = [
-      (Self.files.key, try pair.key.pem()), (Self.files.certificate, try pair.certificate.pem()),
-      (Self.files.authority, try Files.read(plan.caBundlePath(.storeClients, in: cluster))),
-      ("client.json", Bytes(clientFile.text(.indented) + "\n")),
-    ]
-    try CommandError.withContext("cannot write to \(directory)", advice: "choose another --out") {
-      try Files.makeDirectories(directory)
-      for (name, bytes) in contents { try Files.replace("\(directory)/\(name)", with: bytes) }
+    try CommandError.withContext("cannot write to \(path)", advice: "choose another --out") {
+      try Files.makeDirectories(path)
+      for (name, bytes) in files { try Files.replace("\(path)/\(name)", with: bytes) }
     }
   }
 }

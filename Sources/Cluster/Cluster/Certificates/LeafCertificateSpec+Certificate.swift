@@ -3,10 +3,8 @@ import ClusterCore
 import Cryptography
 
 extension LeafCertificateSpec {
-  static func all(of plan: ClusterPlan, in directory: ClusterDirectory, withAddOns: Bool = true)
-    throws -> [LeafCertificateSpec]
-  {
-    all(of: plan, in: try HostEnvironment(of: plan, in: directory), withAddOns: withAddOns)
+  static func all(of plan: ClusterPlan, in directory: ClusterDirectory) throws -> [Self] {
+    all(of: plan, in: try HostEnvironment(of: plan, in: directory))
   }
 
   /// Returns the DNS name by which a deny list selects the client certificates of one host.

@@ -18,20 +18,18 @@ struct PKIDirectory {
   func readCertificates(_ name: String, ifDamaged advice: String = deletionAdvice) throws
     -> [Certificate]
   {
-    try readParsed(cluster.certificateFile(name), advice, Self.bundles) ?? []
+    try Self.bundles.read(cluster.certificateFile(name), ifDamaged: advice) ?? []
   }
 
   func readKey(_ name: String, ifDamaged advice: String = deletionAdvice) throws -> PrivateKey? {
-    try readParsed(cluster.privateKeyFile(name), advice, Self.keys)
+    try Self.keys.read(cluster.privateKeyFile(name), ifDamaged: advice)
   }
 
   /// Reads a leaf certificate. Returns nil if it or its key is missing or damaged, or if they do
   /// not match. Such a certificate can be issued again without loss.
   func readLeafCertificate(_ name: String) throws -> Certificate? {
-    let (path, keyPath) = (cluster.certificateFile(name), cluster.privateKeyFile(name))
-    guard let pem = try Files.readIfPresent(path), let keyPEM = try Files.readIfPresent(keyPath),
-      let leaf = try? Self.bundles.value(of: path, contents: pem).first,
-      let key = try? Self.keys.value(of: keyPath, contents: keyPEM)
+    guard let leaf = try Self.bundles.read(cluster.certificateFile(name), ifDamaged: nil)?.first,
+      let key = try Self.keys.read(cluster.privateKeyFile(name), ifDamaged: nil)
     else { return nil }
     return leaf.belongs(to: key) ? leaf : nil
   }
@@ -63,14 +61,11 @@ struct PKIDirectory {
   /// Completes a replacement that was interrupted between its two renames. This matters for a
   /// certificate that is needed to request its own renewal.
   func finishInterruptedReplacement(of name: String) throws {
-    let pendingName = name + TLSCredentials.pendingSuffix
+    let pending = cluster.credentials(name + TLSCredentials.pendingSuffix)
     try cluster.withFilesLocked {
-      guard Files.exists(cluster.certificateFile(pendingName)),
-        !Files.exists(cluster.privateKeyFile(pendingName))
-      else {
-        return
+      if Files.exists(pending.certificateFile), !Files.exists(pending.privateKeyFile) {
+        try move(pending.certificateFile, to: cluster.certificateFile(name))
       }
-      try move(cluster.certificateFile(pendingName), to: cluster.certificateFile(name))
     }
   }
 
@@ -90,12 +85,25 @@ struct PKIDirectory {
     try writeFile(cluster.publicKeyFile(name), mode: 0o644) { try PublicKey(of: key).pem() }
   }
 
-  private func readParsed<Value>(
-    _ path: String, _ advice: String, _ parsed: ParsedFileCache<Value>
-  ) throws -> Value? {
-    guard let bytes = try Files.readIfPresent(path) else { return nil }
-    return try CommandError.withContext("cannot parse \(path)", advice: advice) {
-      try parsed.value(of: path, contents: bytes)
+  /// Writes the files that make this host's servers reject the certificates of removed hosts. Empty
+  /// lists are written too, because a server rechecks open connections only if its file exists.
+  func writeDenyLists(of plan: ClusterPlan, in environment: HostEnvironment) throws {
+    try cluster.withFilesLocked {
+      // Unlike the store's records, the history is not changed by a restore.
+      let history = try HostMembershipHistory(in: cluster)
+      var empty = CertificateDenyList()
+      empty.hostNames = history.removed.sorted().map(LeafCertificateSpec.hostName(ofUID:))
+      var lists: [TrustDomain: CertificateDenyList] = [:]
+      for revocation in history.revocations.values.sorted(by: { $0.time < $1.time }) {
+        let limit = revocation.time.later(by: .zero - CertificateProfile.backdating)
+        for leaf in LeafCertificateSpec.revoked(by: revocation, in: plan, environment) {
+          lists[leaf.domain, default: empty].commonNames[leaf.user] = limit
+        }
+      }
+      for domain in plan.domains {
+        let path = CertificateDenyList.path(forTrustedFile: plan.caBundlePath(domain, in: cluster))
+        try Files.update(path, to: (lists[domain] ?? empty).encoded, mode: 0o644)
+      }
     }
   }
 
@@ -117,7 +125,6 @@ extension ClusterDirectory {
 extension Certificate {
   /// The lifetime from the time of issue. `notBefore` is earlier, to tolerate clock skew.
   var lifetime: CertificateLifetime {
-    let start = notBefore.milliseconds + CertificateProfile.backdating.milliseconds
-    return CertificateLifetime(start: WallTime(milliseconds: start), end: notAfter)
+    CertificateLifetime(start: notBefore.later(by: CertificateProfile.backdating), end: notAfter)
   }
 }

@@ -65,16 +65,13 @@ extension SharedCAs {
     return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
       guard let certificates = trusted[domain.caName], let pem = keys[domain.caName]?.string
       else { return }
-      signers[domain] = CertificateAuthority(
-        certificate: try Certificate(pem: Bytes(certificates)), key: try PrivateKey(pem: Bytes(pem))
-      )
+      signers[domain] = try CertificateAuthority(
+        certificate: Certificate(pem: Bytes(certificates)), key: PrivateKey(pem: Bytes(pem)))
     }
   }
 
   private func privateKeys(decryptedWith key: SymmetricKey) throws -> JSONValue {
-    guard let text = key.open(sealedKeys, context: Self.context),
-      let keys = try? JSONValue(parsing: text)
-    else {
+    guard let keys = key.open(sealedKeys, context: Self.context)?.json else {
       throw CommandError(
         "cannot decrypt the CA private keys: this host has the wrong encryption key "
           + "(pki/cluster.key in the cluster directory)", advice: Self.keyAdvice)

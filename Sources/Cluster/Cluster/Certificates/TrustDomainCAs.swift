@@ -22,16 +22,15 @@ struct TrustDomainCAs {
   /// Reads the trust domain's files, and returns nil if it has none yet. Throws if only the
   /// certificate or only the key exists, because the other file may be recoverable.
   init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
-    let paths = [
-      files.cluster.certificateFile(domain.caName), files.cluster.privateKeyFile(domain.caName),
-    ]
+    let name = domain.caName
+    let (path, keyPath) = (files.cluster.certificateFile(name), files.cluster.privateKeyFile(name))
     let advice =
-      "restore \(domain.caName).crt and \(domain.caName).key from a backup, "
+      "restore \(name).crt and \(name).key from a backup, "
       + "or delete both files and run 'keelson up' to create a new CA"
-    guard paths.contains(where: Files.exists) else { return nil }
-    var trusted = try files.readCertificates(domain.caName, ifDamaged: advice)
-    guard !trusted.isEmpty, let key = try files.readKey(domain.caName, ifDamaged: advice) else {
-      throw CommandError("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
+    guard Files.exists(path) || Files.exists(keyPath) else { return nil }
+    var trusted = try files.readCertificates(name, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.readKey(name, ifDamaged: advice) else {
+      throw CommandError("\(trusted.isEmpty ? path : keyPath) is missing", advice: advice)
     }
     func extractCA(_ key: PrivateKey) -> CertificateAuthority? {
       trusted.firstIndex { $0.belongs(to: key) }.map {
@@ -40,20 +39,17 @@ struct TrustDomainCAs {
     }
     guard let signer = extractCA(key) else {
       throw CommandError(
-        "the CA private key \(paths[1]) does not match any certificate in \(paths[0])",
-        advice: advice)
+        "the CA private key \(keyPath) does not match any certificate in \(path)", advice: advice)
     }
     (self.domain, self.files, self.signer) = (domain, files, signer)
-    successor = try files.readKey(domain.caName + SharedCAs.successorSuffix).flatMap(extractCA)
+    successor = try files.readKey(name + SharedCAs.successorSuffix).flatMap(extractCA)
     predecessors = trusted
   }
 
   init(
     creating domain: TrustDomain, in files: PKIDirectory, settings: CertificateValidity,
     now: WallTime
-  )
-    throws
-  {
+  ) throws {
     (self.domain, self.files) = (domain, files)
     signer = try .create(
       commonName: "keelson \(domain.title)", now: now, validity: settings.caValidity)
@@ -97,15 +93,12 @@ struct TrustDomainCAs {
   /// Moves the signer to the front of the bundle after an interrupted promotion. The controller
   /// manager signs with the first certificate.
   func moveSignerFirst() throws {
-    guard try files.readCertificates(domain.caName).first?.belongs(to: signer.key) != true else {
-      return
-    }
-    try writeTrustBundle()
+    let first = try files.readCertificates(domain.caName).first
+    if first?.belongs(to: signer.key) != true { try writeTrustBundle() }
   }
 
   private func writeTrustBundle() throws {
     let withKeys = [signer, successor].compactMap { $0?.certificate }
     try files.write(withKeys + predecessors, as: domain.caName)
   }
-
 }

@@ -10,19 +10,13 @@ struct KubeconfigFile {
   let path: String
 
   /// Throws if `merge` would fail to read the file. Call it before anything is started.
-  func requireReadable() throws {
-    _ = try read()
-  }
+  func requireReadable() throws { _ = try read(targetPath()) }
 
-  private func read() throws -> (text: Bytes, config: Kubeconfig) {
-    let target = try targetPath()
+  private func read(_ target: String) throws -> (text: Bytes, config: Kubeconfig) {
     let text = Files.exists(target) ? try Files.read(target) : Bytes()
-    do throws(Kubeconfig.Failure) {
-      return (text, try Kubeconfig(decoding: text))
-    } catch {
-      throw CommandError(
-        "cannot merge into \(path): \(error.message)",
-        advice: "fix the file, or set KUBECONFIG to the kubeconfig in the cluster directory")
+    let advice = "fix the file, or set KUBECONFIG to the kubeconfig in the cluster directory"
+    return try CommandError.withContext("cannot merge into \(path)", advice: advice) {
+      (text, try Kubeconfig(decoding: text))
     }
   }
 
@@ -33,10 +27,9 @@ struct KubeconfigFile {
     let exists = Files.exists(target)
     // The file gets the administrator's key, so only its owner may read it.
     let isShared = try exists && Files.status(target).mode & 0o077 != 0
-    let before = try read()
+    let before = try read(target)
     var merged = before.config
-    let name = merged.availableName(for: addition)
-    merged.merge(addition.renamed(to: name))
+    let name = merged.merge(addition)
     if merged.encoded != before.text || isShared {
       try CommandError.withContext("cannot write \(target)", advice: "omit --merge-kubeconfig") {
         if !exists { try Files.makeDirectories(Files.directory(of: target)) }
@@ -49,12 +42,6 @@ struct KubeconfigFile {
   /// Returns the file to replace. For a symbolic link, that is its final target, so that every
   /// link is preserved.
   private func targetPath() throws(Errno) -> String {
-    var target = path
-    // A cycle of links does not count as an existing file.
-    while Files.exists(target), try Files.status(target, followLinks: false).kind == .link {
-      let link = try Files.linkTarget(target)
-      target = link.hasPrefix(bytes: "/") ? link : Files.directory(of: target) + "/" + link
-    }
-    return target
+    Files.exists(path) ? try Files.realPath(path) : path
   }
 }

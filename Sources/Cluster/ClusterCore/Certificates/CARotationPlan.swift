@@ -15,21 +15,14 @@ public struct CARotationPlan: Hashable, Sendable {
 
   /// The names of the other hosts, and their progress in switching CAs.
   public struct HostRotationProgress: Hashable, Sendable {
-    public private(set) var all: [String] = []
+    let all: [String]
     /// The hosts that do not use the store's current CAs.
-    public private(set) var pending: [String] = []
-
-    public init() {}
+    public let pending: [String]
 
     /// `generation` identifies the store's current CAs, and `reports` are by uid.
-    public init(
-      _ list: HostList, excluding localHost: String, reports: [String: HostAgentReport],
-      generation: Int64
-    ) {
-      for host in list.hosts where host.name != localHost {
-        all.append(host.name)
-        if reports[host.uid]?.caGeneration ?? 0 != generation { pending.append(host.name) }
-      }
+    init(_ hosts: [Host] = [], reports: [String: HostAgentReport] = [:], generation: Int64 = 0) {
+      all = hosts.map(\.name)
+      pending = hosts.filter { reports[$0.uid]?.caGeneration ?? 0 != generation }.map(\.name)
     }
   }
 
@@ -78,40 +71,23 @@ public struct CARotationPlan: Hashable, Sendable {
   private func nextStep(from rotation: CARotationState, pending: [String])
     -> (step: CARotationState.Step, due: WallTime)
   {
-    if rotation.dueStep(at: now, under: validity) == .withdraw { return (.withdraw, now) }
-    if pending.isEmpty {
-      // `replacementSteps` may leave a predecessor that was created while the clock was ahead.
-      let index = rotation.predecessors.firstIndex { !$0.isValid(at: now) }
-      if let index, rotation.signer.isValid(at: now) { return (.retire(index), now) }
-      return rotation.nextStep(under: validity)
-    }
+    // The successor was created while the clock was ahead, so no client would accept the
+    // certificates that it signs.
+    if rotation.successor?.startsInFuture(at: now) == true { return (.withdraw, now) }
+    var next = rotation.nextSwitch(under: validity)
     // Postpone retirements while hosts are pending. Keeping an expired CA in the list is harmless.
-    var state = rotation
-    state.predecessors = []
-    let (step, due) = state.nextStep(under: validity)
-    guard let successor = state.successor else { return (step, due) }
-    // Limit the wait, so that a permanently unavailable host cannot delay the promotion until the
-    // old CA expires.
-    let deadline = CertificateLifetime(start: successor.start, end: state.signer.end)
-      .timeIntoLifetime(
-        atTwelfths: 6)
-    return (step, max(due, deadline))
-  }
-}
-
-extension CARotationState {
-  fileprivate mutating func apply(
-    _ step: Step, at now: WallTime, under validity: CertificateValidity
-  ) {
-    switch step {
-    case .introduce:
-      let end = WallTime(milliseconds: now.milliseconds + validity.caValidity.milliseconds)
-      successor = CertificateLifetime(start: now, end: end)
-    case .promote:
-      predecessors.insert(signer, at: 0)
-      (signer, successor) = (successor ?? signer, nil)
-    case .retire(let index): predecessors.remove(at: index)
-    case .withdraw: successor = nil
+    guard pending.isEmpty else {
+      guard let successor = rotation.successor else { return next }
+      // Limit the wait, so that a permanently unavailable host cannot delay the promotion until the
+      // old CA expires.
+      let overlap = CertificateLifetime(start: successor.start, end: rotation.signer.end)
+      return (next.step, max(next.due, overlap.timeIntoLifetime(atTwelfths: 6)))
     }
+    for (index, old) in rotation.predecessors.enumerated() {
+      // `replacementSteps` may leave a predecessor that was created while the clock was ahead.
+      if !old.isValid(at: now), rotation.signer.isValid(at: now) { return (.retire(index), now) }
+      if old.end < next.due { next = (.retire(index), old.end) }
+    }
+    return next
   }
 }

@@ -26,6 +26,16 @@ public struct CARotationState: Hashable, Sendable {
     case retire(Int)
     /// Stops trusting a successor that has never signed.
     case withdraw
+
+    public var resultDescription: String {
+      switch self {
+      case .introduce: "a new CA was created; both the old and the new CA are trusted"
+      case .promote: "the new CA now signs certificates; the old CA is still trusted"
+      case .retire: "the old CA is no longer trusted"
+      case .withdraw:
+        "the new CA was discarded because it was created while the clock was set to a future time"
+      }
+    }
   }
 
   public init(
@@ -37,36 +47,29 @@ public struct CARotationState: Hashable, Sendable {
     self.predecessors = predecessors
   }
 
-  /// Returns the next step and the time at which it is due, which may be in the past.
-  public func nextStep(under validity: CertificateValidity) -> (step: Step, due: WallTime) {
-    var next = (step: Step.introduce, due: signer.renewalTime)
-    if let successor {
-      let trustedByAllAt = successor.start.milliseconds + validity.leafValidity.milliseconds
-      // Promote no later than 11/12 of the signer's lifetime. A cluster that was powered off may
-      // have introduced the successor too late to wait a full leaf validity period.
-      next = (
-        .promote,
-        min(WallTime(milliseconds: trustedByAllAt), signer.timeIntoLifetime(atTwelfths: 11))
-      )
-    }
-    for (index, predecessor) in predecessors.enumerated() where predecessor.end < next.due {
-      next = (.retire(index), predecessor.end)
-    }
-    return next
-  }
-
-  /// Returns the step that is due now, if any.
-  public func dueStep(at now: WallTime, under validity: CertificateValidity) -> Step? {
-    // The successor was created while the clock was ahead, so no client would accept the
-    // certificates that it signs.
-    if successor?.startsInFuture(at: now) == true { return .withdraw }
-    let (step, due) = nextStep(under: validity)
-    return due <= now ? step : nil
+  /// Returns the next introduction or promotion, and when it is due, which may be in the past.
+  public func nextSwitch(under validity: CertificateValidity) -> (step: Step, due: WallTime) {
+    guard let successor else { return (.introduce, signer.renewalTime) }
+    let trustedByAllAt = successor.start.later(by: validity.leafValidity)
+    // Promote no later than 11/12 of the signer's lifetime. A cluster that was powered off may have
+    // introduced the successor too late to wait a full leaf validity period.
+    return (.promote, min(trustedByAllAt, signer.timeIntoLifetime(atTwelfths: 11)))
   }
 
   /// The step that starts a rotation, or advances it without waiting.
   public var nextManualStep: Step {
     if successor != nil { return .promote }
     return predecessors.isEmpty ? .introduce : .retire(0)
+  }
+
+  mutating func apply(_ step: Step, at now: WallTime, under validity: CertificateValidity) {
+    switch step {
+    case .introduce: successor = .init(start: now, end: now.later(by: validity.caValidity))
+    case .promote:
+      predecessors.insert(signer, at: 0)
+      (signer, successor) = (successor ?? signer, nil)
+    case .retire(let index): predecessors.remove(at: index)
+    case .withdraw: successor = nil
+    }
   }
 }

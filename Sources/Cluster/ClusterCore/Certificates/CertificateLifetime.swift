@@ -19,18 +19,17 @@ public struct CertificateLifetime: Hashable, Sendable {
   /// A certificate that would last longer than `validity` from now is also renewed: either the
   /// validity was shortened, or the issuer's clock was ahead.
   public func isRenewalDue(at now: WallTime, validity: Duration) -> Bool {
-    now >= renewalTime
-      || end.milliseconds - now.milliseconds > (validity + Self.clockTolerance).milliseconds
+    now >= renewalTime || end > now.later(by: validity + Self.clockTolerance)
   }
 
   /// Returns whether the certificate was issued in the future.
   public func startsInFuture(at now: WallTime) -> Bool {
-    start.milliseconds - now.milliseconds > Self.clockTolerance.milliseconds
+    start > now.later(by: Self.clockTolerance)
   }
 
   /// Returns true if TLS accepts the certificate, which is valid from an hour before its creation.
   public func isValid(at now: WallTime) -> Bool {
-    start.milliseconds - 3_600_000 <= now.milliseconds && now < end
+    start <= now.later(by: .seconds(3600)) && now < end
   }
 
   /// Returns whether the renewal is long overdue, which indicates that it is failing.
@@ -42,5 +41,12 @@ public struct CertificateLifetime: Hashable, Sendable {
   func timeIntoLifetime(atTwelfths twelfths: Int64) -> WallTime {
     let length = max(0, end.milliseconds - start.milliseconds)
     return WallTime(milliseconds: end.milliseconds - length * (12 - twelfths) / 12)
+  }
+}
+
+extension WallTime {
+  /// Returns the time after a delay, clamped to 64 bits.
+  public func later(by delay: Duration) -> WallTime {
+    WallTime(milliseconds: Int64(clamping: Int128(milliseconds) + Int128(delay.milliseconds)))
   }
 }

@@ -21,7 +21,8 @@ public struct CertificateSyncOptions: Sendable {
   /// certificates on each host.
   public enum Scope: Sendable { case everything, authorities, leaves }
 
-  public init() {}
+  /// Creates the missing CAs, and no leaf certificates.
+  public static let creatingCAs = Self(createsMissingCAs: true, scope: .authorities)
 }
 
 /// The changes that a reconciliation of certificates has made.
@@ -33,28 +34,4 @@ public struct CertificateOutcome: Sendable {
   public var nextDue = WallTime(milliseconds: .max)
 
   public init() {}
-}
-
-/// The public keys, in PEM, for which a host requests certificates. The DNS server has its own,
-/// because it could otherwise use the host's other certificates, which are public.
-public struct HostPublicKeys: Hashable, Sendable {
-  public let host: String
-  public let dns: String?
-
-  public init(host: String, dns: String?) {
-    self.host = host
-    self.dns = dns
-  }
-}
-
-extension CARotationState.Step {
-  public var resultDescription: String {
-    switch self {
-    case .introduce: "a new CA was created; both the old and the new CA are trusted"
-    case .promote: "the new CA now signs certificates; the old CA is still trusted"
-    case .retire: "the old CA is no longer trusted"
-    case .withdraw:
-      "the new CA was discarded because it was created while the clock was set to a future time"
-    }
-  }
 }

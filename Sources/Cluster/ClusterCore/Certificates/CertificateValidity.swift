@@ -33,9 +33,7 @@ extension CertificateValidity {
   }
 
   var json: JSONValue {
-    [
-      "leafSeconds": .number(JSONNumber(leafValidity.components.seconds)),
-      "authoritySeconds": .number(JSONNumber(caValidity.components.seconds)),
-    ]
+    let (leaf, authority) = (leafValidity.components.seconds, caValidity.components.seconds)
+    return ["leafSeconds": leaf.json, "authoritySeconds": authority.json]
   }
 }

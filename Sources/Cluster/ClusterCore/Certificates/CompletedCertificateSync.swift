@@ -5,12 +5,7 @@ public import Base
 public struct CompletedCertificateSync: Equatable, Sendable {
   public var time: WallTime
   /// The time of the next renewal or rotation step.
-  public var nextDue: WallTime
-
-  public init(time: WallTime, nextDue: WallTime = WallTime(milliseconds: .max)) {
-    self.time = time
-    self.nextDue = nextDue
-  }
+  public var nextDue = WallTime(milliseconds: .max)
 
   /// The longest time between syncs, because `keelson certs` may have advanced a rotation, or a
   /// file may have been removed.
@@ -19,13 +14,10 @@ public struct CompletedCertificateSync: Equatable, Sendable {
 
   /// The wall clock period during which the certificate files do not need to be checked.
   public var idlePeriod: Range<WallTime> {
-    let end = min(nextDue, timeLater(by: Self.idleTimeMax))
-    return time..<max(timeLater(by: Self.idleTimeMin), end)
+    let end = min(nextDue, time.later(by: Self.idleTimeMax))
+    return time..<max(time.later(by: Self.idleTimeMin), end)
   }
 
-  private func timeLater(by delay: Duration) -> WallTime {
-    WallTime(milliseconds: min(time.milliseconds, .max - delay.milliseconds) + delay.milliseconds)
-  }
 }
 
 /// The flags of `keelson supervise`.

@@ -21,18 +21,17 @@ public struct HostCertificates: Sendable {
   /// Renews the leaf certificates that are due, or all of them. It never advances a CA rotation
   /// that affects other hosts.
   public func renew(all renewsAll: Bool = false) -> HostStep {
-    var options = CertificateSyncOptions()
-    options.renewsAll = renewsAll
-    guard plan.membership != nil else { return .keys(.sync(plan, options)) }
-    options.scope = .leaves
+    guard plan.membership != nil else { return sync(.init(renewsAll: renewsAll)) }
+    let restoreCAFiles = HostStep.keys(.readCAs).then {
+      $0.certificates.authorities.map { .keys(.saveCAs($0)) } ?? []
+    }
     return [
-      HostStep.keys(.readCAs).then {
-        $0.certificates.authorities.map { .keys(.saveCAs($0)) } ?? []
-      },
-      .keys(.writeDenyLists(plan)),
-      plan.hasCAKeys ? .keys(.sync(plan, options)) : request(all: renewsAll),
+      restoreCAFiles, .keys(.writeDenyLists(plan)),
+      plan.hasCAKeys ? sync(.init(renewsAll: renewsAll, scope: .leaves)) : request(all: renewsAll),
     ]
   }
+
+  private func sync(_ options: CertificateSyncOptions) -> HostStep { .keys(.sync(plan, options)) }
 
   private func request(all renewsAll: Bool) -> HostStep {
     let finish = HostStep.update { host in
@@ -43,11 +42,10 @@ public struct HostCertificates: Sendable {
       }
       host.certificates.outcome.nextDue = due
     }
-    return HostStep.keys(.checkRenewal(plan)).then { host in
+    let check = HostStep.keys(.checkRenewal(plan))
+    return check.then { host in
       host.certificates.outcome = CertificateOutcome()
-      let request: HostStep = [
-        BootstrapClient(plan).renewCertificates(), .keys(.checkRenewal(plan)),
-      ]
+      let request: HostStep = [BootstrapClient(plan).renewCertificates(), check]
       if renewsAll || host.certificates.nextRenewal == nil { return [request, finish] }
       // Certificates that only lack a name still work, and the next check repeats the request.
       return [.when(!host.certificates.hasAllNames, request.ignoringErrors), finish]
@@ -57,13 +55,10 @@ public struct HostCertificates: Sendable {
   /// Renews the certificates at a start, and reports the result. A host without the CA keys
   /// continues after a failure, because the control plane hosts may still be starting.
   public func prepare(isNew: Bool = false) -> HostStep {
-    var options = CertificateSyncOptions()
-    options.createsMissingCAs = true
-    return (plan.membership == nil ? .keys(.sync(plan, options)) : renew()).then { host in
-      let outcome = host.certificates.outcome
+    (plan.membership == nil ? sync(.init(createsMissingCAs: true)) : renew()).then { host in
+      let (outcome, count) = (host.certificates.outcome, host.certificates.outcome.issuedCount)
       return [
-        .report(
-          "certificates", outcome.issuedCount == 0 ? "up to date" : "\(outcome.issuedCount) issued"),
+        .report("certificates", count == 0 ? "up to date" : "\(count) issued"),
         .forEach(isNew ? [] : outcome.domainsWithNewCA) {
           .report($0.caName, "was missing; created a new CA")
         },
@@ -94,18 +89,12 @@ public struct HostCertificates: Sendable {
     }
   }
 
-  static var logOutcome: HostStep {
-    .decide { host in
-      let outcome = host.certificates.outcome
-      return [
-        .forEach(outcome.steps) {
-          .log(.info, $0.step.resultDescription, ["ca": $0.domain.caName])
-        },
-        .when(
-          outcome.issuedCount > 0,
-          .log(.info, "certificates renewed", ["count": "\(outcome.issuedCount)"])),
-      ]
-    }
+  static let logOutcome = HostStep.decide { host in
+    let (steps, count) = (host.certificates.outcome.steps, host.certificates.outcome.issuedCount)
+    return [
+      .forEach(steps) { .log(.info, $0.step.resultDescription, ["ca": $0.domain.caName]) },
+      .when(count > 0, .log(.info, "certificates renewed", ["count": "\(count)"])),
+    ]
   }
 
   // MARK: - Rotation
@@ -116,13 +105,9 @@ public struct HostCertificates: Sendable {
     HostStep.keys(.readRotations(plan)).then { host in
       var rotation = CARotationPlan(now: host.now, validity: plan.certificateValidity)
       if let records { rotation.hosts = progress(in: records, history: host.files.history) }
-      guard let due = host.certificates.rotations.map(rotation.nextStepTime).min() else {
-        return []
-      }
-      guard due <= host.now else {
-        host.certificates.outcome.nextDue = min(host.certificates.outcome.nextDue, due)
-        return []
-      }
+      let times = host.certificates.rotations.map(rotation.nextStepTime)
+      host.certificates.outcome.nextDue = times.reduce(host.certificates.outcome.nextDue, min)
+      guard times.contains(where: { $0 <= rotation.now }) else { return [] }
       return [rotate([]), Self.logOutcome, .update { $0.certificates.outcome.nextDue = $0.now }]
     }
   }
@@ -130,30 +115,21 @@ public struct HostCertificates: Sendable {
   public func progress(in records: ClusterRecords, history: HostMembershipHistory)
     -> CARotationPlan.HostRotationProgress
   {
-    CARotationPlan.HostRotationProgress(
-      records.allHosts(with: history), excluding: plan.hostName, reports: records.reports,
-      generation: records.authorities?.generation ?? 0)
+    let others = records.allHosts(with: history).hosts.filter { $0.name != plan.hostName }
+    return .init(others, reports: records.reports, generation: records.authorities?.generation ?? 0)
   }
 
   /// Performs the CA rotation steps that are due, and the next step for each of `domains`. A
   /// multi-host cluster records them in the store, where every host agent sees them.
   public func rotate(_ domains: Set<TrustDomain>, isForced: Bool = false) -> HostStep {
-    var requested = CertificateSyncOptions()
-    (requested.rotated, requested.isForced) = (domains, isForced)
-    guard plan.membership != nil else { return .keys(.sync(plan, requested)) }
-    let attempt = HostStep.store(.readRecords).then { [requested] host in
+    guard plan.membership != nil else { return sync(.init(rotated: domains, isForced: isForced)) }
+    let attempt = HostStep.store(.readRecords).then { host in
       let (records, current) = (host.records, try host.records.requireCAs())
-      var options = requested
-      (options.scope, options.hosts) = (
-        .authorities, progress(in: records, history: host.files.history)
-      )
+      let hosts = progress(in: records, history: host.files.history)
+      let options = CertificateSyncOptions(
+        rotated: domains, scope: .authorities, hosts: hosts, isForced: isForced)
       // Apply the stored CAs first, so that this host does not skip a step of the rotation.
-      return [
-        .keys(.saveCAs(current)), renew(),
-        HostStep.keys(.stage(plan, current, options)).then {
-          publish($0.certificates.authorities, $0.certificates.outcome, replacing: records)
-        },
-      ]
+      return [adopt(current), change(current, options) { [records.commit($0), adopt($0)] }]
     }
     // Prefer the members on other hosts. If this host's clock is wrong, that connection fails,
     // which prevents the host from changing the CAs.
@@ -166,43 +142,39 @@ public struct HostCertificates: Sendable {
     ]
   }
 
-  private func publish(
-    _ next: SharedCAs?, _ outcome: CertificateOutcome, replacing records: ClusterRecords
-  ) -> HostStep {
-    guard let next, !outcome.steps.isEmpty else { return [] }
-    let commit = HostStep.store(.commit(records.transaction(replacingCAsWith: next))).check {
-      guard !$0.store.hasCommitted else { return }
-      throw CommandError(
-        "cannot update the CA certificates: another host was updating them at the same time",
-        advice: "check the current state with 'keelson certs'")
-    }
-    return [commit, .keys(.saveCAs(next)), renew().check { $0.certificates.outcome = outcome }]
-  }
-
   /// Replaces the CAs that are not valid now. The store cannot be reached with such CAs, so the
   /// restarted host agent uploads the new ones.
   public var replaceInvalidCAs: HostStep {
-    var options = CertificateSyncOptions()
-    options.replacesInvalid = true
-    guard plan.membership != nil else { return .keys(.sync(plan, options)) }
-    options.scope = .authorities
-    return HostStep.keys(.readCAs).then { [options] host in
+    guard plan.membership != nil else { return sync(.init(replacesInvalid: true)) }
+    return HostStep.keys(.readCAs).then { host in
       try plan.requireControlPlane()
       guard let current = host.certificates.authorities else {
         throw CommandError(
           "\(host.directory.sharedCAsFile) is missing or damaged",
           advice: "copy it from another host or from a backup")
       }
-      return HostStep.keys(.stage(plan, current, options)).then { host in
-        let outcome = host.certificates.outcome
-        guard var next = host.certificates.authorities, !outcome.steps.isEmpty else { return [] }
-        next.generation = RestorePlan.caGeneration(after: current.generation, at: host.now)
-        return [
-          .keys(.saveCAs(next)), renew().check { $0.certificates.outcome = outcome },
-          HostProcesses.restartHostAgent,
-        ]
+      let generation = RestorePlan.caGeneration(after: current.generation, at: host.now)
+      return change(current, .init(scope: .authorities, replacesInvalid: true)) {
+        let next = SharedCAs(generation: generation, trusted: $0.trusted, sealedKeys: $0.sealedKeys)
+        return [adopt(next), HostProcesses.restartHostAgent]
       }
     }
+  }
+
+  /// Takes rotation steps on a copy of the CAs, and publishes the copy if there were any.
+  private func change(
+    _ current: SharedCAs, _ options: CertificateSyncOptions,
+    publish: @escaping @Sendable (SharedCAs) -> HostStep
+  ) -> HostStep {
+    HostStep.keys(.stage(plan, current, options)).then { host in
+      let outcome = host.certificates.outcome
+      guard let next = host.certificates.authorities, !outcome.steps.isEmpty else { return [] }
+      return publish(next).check { $0.certificates.outcome = outcome }
+    }
+  }
+
+  private func adopt(_ authorities: SharedCAs) -> HostStep {
+    [.keys(.saveCAs(authorities)), renew()]
   }
 }
 
@@ -220,5 +192,14 @@ extension ClusterRecords {
   public func transaction(replacingCAsWith next: SharedCAs) -> TxnRequest {
     TxnRequest(
       put: Bytes(next.json.text()), at: Self.authoritiesKey, ifModRevision: authoritiesRevision)
+  }
+
+  fileprivate func commit(_ next: SharedCAs) -> HostStep {
+    HostStep.store(.commit(transaction(replacingCAsWith: next))).check {
+      guard !$0.store.hasCommitted else { return }
+      throw CommandError(
+        "cannot update the CA certificates: another host was updating them at the same time",
+        advice: "check the current state with 'keelson certs'")
+    }
   }
 }

@@ -39,6 +39,10 @@ public enum KeyEffect: Sendable {
   case hash
 }
 
+/// The public keys, in PEM, for which a host requests certificates. The DNS server has its own,
+/// because it could otherwise use the host's other certificates, which are public.
+public typealias HostPublicKeys = (host: String, dns: String?)
+
 extension HostState {
   public struct Certificates: Sendable {
     public var outcome = CertificateOutcome()
@@ -51,7 +55,7 @@ extension HostState {
     public var hasHostUID = true
     public var usesCurrentSigners = true
     public var offered: [(fingerprint: String, pem: Bytes, created: WallTime)] = []
-    public var publicKeys = HostPublicKeys(host: "", dns: nil)
+    public var publicKeys: HostPublicKeys = ("", nil)
     /// Certificates in PEM, by name.
     public var issued: [String: String] = [:]
   }

@@ -16,26 +16,19 @@ public struct Kubeconfig {
   /// administrator's private key.
   public static func makeSelfContained(
     _ plan: ClusterPlan, directory: ClusterDirectory, read: (String) throws -> Bytes
-  ) rethrows
-    -> Kubeconfig
-  {
-    let caData = Base64.encode(try read(plan.caBundlePath(.api, in: directory)))
-    let clusters = servers(of: plan).map { server -> JSONValue in
-      let cluster: JSONValue = [
-        "certificate-authority-data": .string(caData), "server": .string(server.url),
-      ]
-      return ["cluster": cluster, "name": .string(server.name)]
-    }
-    let contexts = servers(of: plan).map { server -> JSONValue in
-      let context: JSONValue = ["cluster": .string(server.name), "user": .string(name)]
-      return ["context": context, "name": .string(server.name)]
-    }
-    let user: JSONValue = [
-      "client-certificate-data": .string(
-        Base64.encode(try read(directory.certificateFile("api/kubernetes-admin")))),
-      "client-key-data": .string(
-        Base64.encode(try read(directory.privateKeyFile("api/kubernetes-admin")))),
+  ) rethrows -> Kubeconfig {
+    let admin = LeafCertificateSpec.adminFile
+    let ca = try Base64.encode(read(plan.caBundlePath(.api, in: directory))).json
+    let user: JSONValue = try [
+      "client-certificate-data": Base64.encode(read(directory.certificateFile(admin))).json,
+      "client-key-data": Base64.encode(read(directory.privateKeyFile(admin))).json,
     ]
+    let clusters: [JSONValue] = servers(of: plan).map {
+      ["cluster": ["certificate-authority-data": ca, "server": $0.url.json], "name": $0.name.json]
+    }
+    let contexts: [JSONValue] = servers(of: plan).map {
+      ["context": ["cluster": $0.name.json, "user": name.json], "name": $0.name.json]
+    }
     return Kubeconfig(value: [
       "apiVersion": "v1", "kind": "Config", "clusters": .array(clusters),
       "contexts": .array(contexts), "current-context": .string(name), "preferences": [:],
@@ -55,57 +48,37 @@ public struct Kubeconfig {
     return [(name, url(membership.apiAddress ?? membership.host.address))]
       + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
   }
+}
 
-  public enum Failure: Error, Hashable {
-    /// The file is not a single valid YAML document.
-    case unreadable(String)
-    case notConfig(String)
-
-    public var message: String {
-      switch self {
-      case .unreadable(let reason): "invalid YAML: \(reason)"
-      case .notConfig(let reason): "invalid kubeconfig: \(reason)"
-      }
-    }
-  }
-
-  public init(value: JSONValue) {
-    self.value = value
-  }
+/// Merging into the user's kubeconfig.
+extension Kubeconfig {
+  private static let lists = ["clusters", "contexts", "users"]
 
   /// An empty file is an empty kubeconfig.
-  public init(decoding bytes: Bytes) throws(Failure) {
-    let documents: [YAMLDocument]
-    do throws(YAMLError) {
-      documents = try YAMLDocument.documents(in: bytes)
-    } catch {
-      throw .unreadable("\(error)")
+  public init(decoding bytes: Bytes) throws {
+    let documents = try CommandError.withContext("invalid YAML") {
+      try YAMLDocument.documents(in: bytes)
     }
     guard documents.count <= 1 else {
-      throw .unreadable("the file must contain only one YAML document")
+      throw CommandError("invalid YAML: the file must contain only one YAML document")
     }
-    let value = documents.first?.value ?? .null
-    switch value {
-    case .null: self.init(value: ["apiVersion": "v1", "kind": "Config"])
-    case .object(let object):
-      guard object["kind"]?.string ?? "Config" == "Config" else {
-        throw .notConfig("its kind is \(object["kind"]?.text() ?? "none")")
-      }
-      for list in Self.lists where object[list].map({ $0.array == nil && $0 != .null }) ?? false {
-        throw .notConfig("\(list) is not a list")
-      }
-      self.init(value: value)
-    case .bool, .number, .string, .array:
-      throw .notConfig("the top level of the file must be a YAML mapping")
+    value = documents.first?.value ?? .null
+    if value.isNull { value = ["apiVersion": "v1", "kind": "Config"] }
+    guard let object = value.object else {
+      throw CommandError("invalid kubeconfig: the top level of the file must be a YAML mapping")
+    }
+    if let kind = object["kind"], kind.string ?? "Config" != "Config" {
+      throw CommandError("invalid kubeconfig: its kind is \(kind.text())")
+    }
+    for list in Self.lists where object[list]?.isNull == false && object[list]?.array == nil {
+      throw CommandError("invalid kubeconfig: \(list) is not a list")
     }
   }
-
-  private static let lists = ["clusters", "contexts", "users"]
 
   /// Returns the entry name for the cluster in `other`: `keelson`, or `keelson2` and so on if other
   /// clusters use those names. An entry with the same address or CA is reused, because it belongs
   /// to the same cluster or to a cluster that it replaced.
-  public func availableName(for other: Kubeconfig) -> String {
+  private func availableName(for other: Kubeconfig) -> String {
     let newCluster = other.value["clusters"]?[0]?["cluster"]
     let clusters = value["clusters"]?.array ?? []
     let names = [Self.name] + (0..<clusters.count).map { "\(Self.name)\($0 + 2)" }
@@ -118,49 +91,31 @@ public struct Kubeconfig {
     return existing.first ?? names.first { cluster($0) == nil } ?? Self.name
   }
 
-  /// Returns the configuration with `name` in place of `keelson` in all of its names.
-  public func renamed(to name: String) -> Kubeconfig {
-    func replaceNamePrefix(_ old: inout JSONValue?) {
-      if let suffix = old?.string?.removingPrefix(Self.name) { old = .string(name + suffix) }
+  /// Adds the entries and the current context of `other`, and returns the name that they have in
+  /// place of `keelson`. They replace the entries with the same names. Everything else is preserved
+  /// in order, including a context's namespace.
+  public mutating func merge(_ other: Kubeconfig) -> String {
+    let name = availableName(for: other)
+    func renamed(_ old: JSONValue?) -> JSONValue? {
+      old?.string?.removingPrefix(Self.name).map { .string(name + $0) } ?? old
     }
-    var result = value.object ?? JSONObject()
-    replaceNamePrefix(&result["current-context"])
-    for list in Self.lists {
-      let entries = (value[list]?.array ?? []).map { original -> JSONValue in
-        var entry = original.object ?? JSONObject()
-        replaceNamePrefix(&entry["name"])
-        for field in ["cluster", "user"] where list == "contexts" {
-          entry.editMember("context") { replaceNamePrefix(&$0[field]) }
-        }
-        return .object(entry)
-      }
-      result[list] = .array(entries)
-    }
-    return Kubeconfig(value: .object(result))
-  }
-
-  /// Merges the clusters, contexts, users and current context of `other`, and replaces entries with
-  /// the same names. Everything else is preserved in order, including a context's namespace.
-  public mutating func merge(_ other: Kubeconfig) {
-    guard var object = value.object else { preconditionFailure("a config is a mapping") }
+    var object = value.object ?? JSONObject()
     for list in Self.lists {
       var entries = object[list]?.array ?? []
-      for entry in other.value[list]?.array ?? [] {
-        if let index = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
-          var entry = entry.object ?? JSONObject()
-          if let namespace = entries[index]["context"]?["namespace"] {
-            entry.editMember("context") { $0["namespace"] = namespace }
-          }
-          entries[index] = .object(entry)
-        } else {
-          entries.append(entry)
+      for var entry in (other.value[list]?.array ?? []).compactMap(\.object) {
+        entry["name"] = renamed(entry["name"])
+        let index = entries.firstIndex { $0["name"] == entry["name"] }
+        if var context = entry["context"]?.object {
+          for field in ["cluster", "user"] { context[field] = renamed(context[field]) }
+          context["namespace"] = index.flatMap { entries[$0]["context"]?["namespace"] }
+          entry["context"] = .object(context)
         }
+        if let index { entries[index] = .object(entry) } else { entries.append(.object(entry)) }
       }
       object[list] = .array(entries)
     }
-    if let currentContext = other.value["current-context"] {
-      object["current-context"] = currentContext
-    }
+    object["current-context"] = renamed(other.value["current-context"])
     value = .object(object)
+    return name
   }
 }

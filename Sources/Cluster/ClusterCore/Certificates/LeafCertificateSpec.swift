@@ -24,7 +24,7 @@ public struct LeafCertificateSpec: Hashable, Sendable {
   static let frontProxyName = "system:auth-proxy"
   /// The CN with which API servers connect to node agents.
   public static let kubeletClientName = "kube-apiserver-kubelet-client"
-  static let frontProxyFile = "agents/front-proxy"
+  static let (frontProxyFile, adminFile) = ("agents/front-proxy", "api/kubernetes-admin")
   /// The CN by which members authenticate each other when there is a single CA. No node can have
   /// this name.
   static let peerName = "keelson:member"
@@ -44,41 +44,54 @@ public struct LeafCertificateSpec: Hashable, Sendable {
     "kubernetes.default.svc.cluster.local",
   ]
 
-  public static func all(
-    of plan: ClusterPlan, in environment: HostEnvironment, withAddOns: Bool = true
-  )
-    -> [LeafCertificateSpec]
-  {
-    let (plan, directory) = (environment.includingSidecars(in: plan), environment.directory)
-    let routableAddresses = plan.routableAddress(in: directory).map { ["\($0)"] } ?? []
+  public static func all(of plan: ClusterPlan, in environment: HostEnvironment) -> [Self] {
+    let plan = environment.includingSidecars(in: plan)
+    let addOns = environment.enabledAddOns(of: plan).flatMap {
+      $0.files.leafCertificates(of: $0.bundle)
+    }
+    return (builtIn(of: plan, in: environment.directory) + addOns).map { $0.inDomain(of: plan) }
+  }
+
+  /// Returns the certificates whose CNs are denied after the removal of a host.
+  public static func revoked(
+    by revocation: HostRevocation, in plan: ClusterPlan, _ environment: HostEnvironment
+  ) -> [Self] {
+    func leaves(ofHost name: String) -> [Self] {
+      let other = plan.assigned(to: Host(name: name, address: .loopback, roles: revocation.roles))
+      return builtIn(of: environment.includingSidecars(in: other), in: environment.directory)
+        .filter(\.isRevocable).map { $0.inDomain(of: other) }
+    }
+    // A placeholder host name finds the CNs that all hosts share.
+    let spared = revocation.includesSharedNames ? [] : leaves(ofHost: "_").map(\.user)
+    return leaves(ofHost: revocation.name).filter { !spared.contains($0.user) }
+  }
+
+  private static func builtIn(of plan: ClusterPlan, in directory: ClusterDirectory) -> [Self] {
+    let addresses = plan.routableAddress(in: directory).map { ["\($0)"] } ?? []
     let network = plan.activeNetwork(in: directory)
-    var leaves = plan.members.flatMap { Self.leafSpecs(of: $0, in: plan, at: routableAddresses) }
-    leaves += plan.apiServers.flatMap { Self.leafSpecs(of: $0, in: plan, at: routableAddresses) }
-    leaves += plan.components.map { storeClientSpec($0.name, role: $0.role) }
+    var leaves = plan.members.flatMap { specs(of: $0, in: plan, at: addresses) }
+    leaves += plan.apiServers.flatMap { specs(of: $0, in: plan, at: addresses) }
+    leaves += plan.components.map { storeClientSpec($0.name, role: $0.role.rawValue) }
     if plan.isStoreOnly {
       leaves += ClusterComponent.Role.allCases.compactMap { sidecarSpec($0, in: plan) }
     }
     leaves += plan.nodes.flatMap {
-      Self.leafSpecs(ofNode: $0, in: plan, at: network?.networkNamespace(of: $0))
+      specs(ofNode: $0, in: plan, at: network?.networkNamespace(of: $0)?.address)
     }
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += controlPlaneLeaves }
-    let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
-    leaves += plan.membership.map(Self.leafSpecs(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
-    if let uid = plan.membership?.host.uid {
-      for index in leaves.indices where leaves[index].isRevocable {
-        leaves[index].hostUID = uid
-      }
+    guard let host = plan.membership?.host else {
+      return leaves + (plan.nodes.isEmpty && !plan.isStoreOnly ? [hollowNodes] : [])
     }
-    if withAddOns {
-      leaves += environment.enabledAddOns(of: plan).flatMap {
-        $0.files.leafCertificates(of: $0.bundle)
-      }
-    }
-    for index in leaves.indices {
-      leaves[index].domain = plan.effectiveDomain(for: leaves[index].domain)
-    }
+    leaves += specs(of: host)
+    for index in leaves.indices where leaves[index].isRevocable { leaves[index].hostUID = host.uid }
     return leaves
+  }
+
+  private func inDomain(of plan: ClusterPlan) -> Self {
+    var leaf = self
+    leaf.domain = plan.effectiveDomain(for: domain)
+    return leaf
   }
 
   /// Returns the organization (O) by which a bootstrap server identifies one host.
@@ -86,124 +99,93 @@ public struct LeafCertificateSpec: Hashable, Sendable {
 
   /// Whether the certificate is revoked when its host is removed. Users copy the administrator's
   /// certificate to other machines, so that one is not.
-  public var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
+  private var isRevocable: Bool { usage != .server && name != Self.adminFile }
 
   /// Returns the store client certificate of a node's agent and proxy.
-  static func storeClientSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
-    LeafCertificateSpec(
-      name: (plan.hasNodePorts ? "nodes/" : "clients/") + node,
-      domain: plan.hasNodePorts ? .storeNodes : .storeClients, user: node, groups: ["node"])
+  static func storeClientSpec(ofNode node: String, in plan: ClusterPlan) -> Self {
+    guard plan.hasNodePorts else { return storeClientSpec(node, role: "node") }
+    return Self(name: "nodes/" + node, domain: .storeNodes, user: node, groups: ["node"])
   }
 
   /// Returns the store client certificate of a node's DNS server. The store derives the role `dns`
   /// from its CN, which no node can have.
-  static func dnsSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
-    LeafCertificateSpec(
-      name: dnsPrefix + node, domain: storeClientSpec(ofNode: node, in: plan).domain,
-      user: dnsPrefix + node, groups: ["dns"])
+  static func dnsSpec(ofNode node: String, in plan: ClusterPlan) -> Self {
+    let domain = storeClientSpec(ofNode: node, in: plan).domain
+    return Self(name: dnsPrefix + node, domain: domain, user: dnsPrefix + node, groups: ["dns"])
   }
 
   public var isForDNS: Bool { name.hasPrefix(bytes: Self.dnsPrefix) }
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if
   /// this host has none for the role.
-  static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan)
-    -> LeafCertificateSpec?
-  {
+  static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> Self? {
     // Use the certificate of the first replica that `keelson up` would start, so that a running
     // sidecar's certificate is still renewed after the store is expanded to a full cluster.
     let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
     let isIssued = plan.isStoreOnly || plan.components.contains { $0.name == name }
-    return isIssued ? storeClientSpec(name, role: role) : nil
+    return isIssued ? storeClientSpec(name, role: role.rawValue) : nil
   }
 
-  private static func storeClientSpec(_ name: String, role: ClusterComponent.Role)
-    -> LeafCertificateSpec
-  {
-    LeafCertificateSpec(
-      name: "clients/\(name)", domain: .storeClients, user: name, groups: [role.rawValue])
+  public static func storeClientSpec(_ user: String, role: String) -> Self {
+    Self(name: "clients/\(user)", domain: .storeClients, user: user, groups: [role])
   }
 
-  /// Returns the store client certificate of a custom reconciler, whose CN and O are its role.
-  public static func reconcilerSpec(role: String, in plan: ClusterPlan) -> LeafCertificateSpec {
-    LeafCertificateSpec(
-      name: role, domain: plan.effectiveDomain(for: .storeClients), user: role, groups: [role])
-  }
-
-  public static let root = LeafCertificateSpec(
-    name: "clients/root", domain: .storeClients, user: "root", groups: ["root"])
+  public static let root = storeClientSpec("root", role: "root")
 
   private static let controlPlaneLeaves = [
-    LeafCertificateSpec(
-      name: "api/kubernetes-admin", domain: .api, user: "kubernetes-admin",
-      groups: ["system:masters"]
-    ),
-    LeafCertificateSpec(
-      name: "api/controller-manager", domain: .api, user: "system:kube-controller-manager"),
-    LeafCertificateSpec(name: "api/scheduler", domain: .api, user: "system:kube-scheduler"),
-    LeafCertificateSpec(
-      name: "agents/kube-apiserver", domain: .agents, user: kubeletClientName),
-    LeafCertificateSpec(name: frontProxyFile, domain: .agents, user: frontProxyName),
+    Self(name: adminFile, domain: .api, user: "kubernetes-admin", groups: ["system:masters"]),
+    Self(name: "api/controller-manager", domain: .api, user: "system:kube-controller-manager"),
+    Self(name: "api/scheduler", domain: .api, user: "system:kube-scheduler"),
+    Self(name: "agents/kube-apiserver", domain: .agents, user: kubeletClientName),
+    Self(name: frontProxyFile, domain: .agents, user: frontProxyName),
   ]
 
-  private static var hollowNodes: LeafCertificateSpec {
-    LeafCertificateSpec(
-      name: hollowFile, domain: .agents, user: "hollow", usage: .server,
-      hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
-  }
+  private static let hollowNodes = Self(
+    name: hollowFile, domain: .agents, user: "hollow", usage: .server,
+    hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
 
-  private static func leafSpecs(
-    of member: ClusterPlan.Member, in plan: ClusterPlan, at routableAddresses: [String]
-  ) -> [LeafCertificateSpec] {
-    func makeLeafSpec(_ suffix: String, _ domain: TrustDomain, _ usage: Usage)
-      -> LeafCertificateSpec
-    {
+  private static func specs(
+    of member: ClusterPlan.Member, in plan: ClusterPlan, at addresses: [String]
+  ) -> [Self] {
+    func spec(_ suffix: String, _ domain: TrustDomain) -> Self {
       let isPeer = domain == .storePeers
-      return LeafCertificateSpec(
+      return Self(
         name: "members/\(member.name)-\(suffix)", domain: domain,
         user: isPeer && plan.hasSingleCA ? peerName : member.name, groups: ["member"],
-        usage: usage, hostNames: ["localhost"],
-        addresses: ["127.0.0.1", "::1"]
-          + (isPeer && plan.membership == nil ? [] : routableAddresses))
+        usage: isPeer ? .both : .server, hostNames: ["localhost"],
+        addresses: ["127.0.0.1", "::1"] + (isPeer && plan.membership == nil ? [] : addresses))
     }
-    return [
-      makeLeafSpec("peer", .storePeers, .both), makeLeafSpec("server", .storeClients, .server),
-    ] + (plan.hasSingleCA ? [] : [makeLeafSpec("nodes", .storeNodes, .server)])
+    return [spec("peer", .storePeers), spec("server", .storeClients)]
+      + (plan.hasSingleCA ? [] : [spec("nodes", .storeNodes)])
   }
 
-  private static func leafSpecs(
-    of server: ClusterAPIServer, in plan: ClusterPlan, at routableAddresses: [String]
-  ) -> [LeafCertificateSpec] {
+  private static func specs(
+    of server: ClusterAPIServer, in plan: ClusterPlan, at addresses: [String]
+  ) -> [Self] {
     let extraNames =
       plan.membership.map {
         $0.apiNames + [$0.apiAddress, $0.externalAddress ?? nil].compactMap { $0?.description }
       } ?? []
-    return [
-      LeafCertificateSpec(
-        name: "clients/\(server.name)", domain: .storeClients, user: server.name,
-        groups: ["apiserver"]),
-      LeafCertificateSpec(
-        name: "api/\(server.name)", domain: .api, user: server.name, usage: .server,
-        hostNames: ["localhost"] + serviceNames + extraNames.filter { IPv4Address($0) == nil },
-        addresses: ["127.0.0.1", "::1", "\(plan.apiServiceAddress)"] + routableAddresses
-          + extraNames.filter { IPv4Address($0) != nil }),
-    ]
+    let serving = Self(
+      name: "api/\(server.name)", domain: .api, user: server.name, usage: .server,
+      hostNames: ["localhost"] + serviceNames + extraNames.filter { IPv4Address($0) == nil },
+      addresses: ["127.0.0.1", "::1", "\(plan.apiServiceAddress)"] + addresses
+        + extraNames.filter { IPv4Address($0) != nil })
+    return [storeClientSpec(server.name, role: "apiserver"), serving]
   }
 
-  private static func leafSpecs(of membership: HostMembership) -> [LeafCertificateSpec] {
-    let host = membership.host
-    let client = LeafCertificateSpec(
+  private static func specs(of host: Host) -> [Self] {
+    let client = Self(
       name: hostFile, domain: .storeNodes, user: host.name, groups: [organization(ofUID: host.uid)])
-    let bootstrapServer = LeafCertificateSpec(
+    let bootstrapServer = Self(
       name: bootstrapServerFile, domain: .storeNodes, user: host.name, usage: .server,
       addresses: ["\(host.address)"])
     return host.roles.contains(.controlPlane) ? [client, bootstrapServer] : [client]
   }
 
-  private static func leafSpecs(
-    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NodeNetworkNamespace?
-  ) -> [LeafCertificateSpec] {
-    let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
+  private static func specs(ofNode node: String, in plan: ClusterPlan, at own: IPAddress?) -> [Self]
+  {
+    let address = plan.membership?.addresses[0] ?? own ?? .v4(.loopback)
     // A node must not get a certificate for an API server address. A joining host chooses its own
     // address and pods trust the node agents' CA, so the node could impersonate an API server.
     let isReserved =
@@ -212,10 +194,10 @@ public struct LeafCertificateSpec: Hashable, Sendable {
         && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
     return [
       storeClientSpec(ofNode: node, in: plan), dnsSpec(ofNode: node, in: plan),
-      LeafCertificateSpec(
+      Self(
         name: "api/\(node)", domain: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
       // API servers verify the node's name, and other clients its address.
-      LeafCertificateSpec(
+      Self(
         name: "agents/\(node)", domain: .agents, user: node, usage: .server, hostNames: [node],
         addresses: isReserved ? [] : ["\(address)"]),
     ]
