@@ -1,7 +1,8 @@
 import Base
-import ClusterCore
 import JSON
 import Testing
+
+@testable import ClusterCore
 
 func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   var host = Host(name: name, address: IPv4Address(bits: 0x0A00_0000 + last), roles: roles)
@@ -112,7 +113,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 
   @Test func `a join token consists of random bytes and a prefix of the CA fingerprint`() {
     let fingerprint = String(repeating: "ab", count: 32)
-    let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
+    let token = JoinToken(nonce: Hex.encode(Bytes(Array(0..<32))), fingerprint: fingerprint)
     #expect("\(token)" == text && token.matchesPinnedCA(fingerprint: fingerprint))
     #expect(
       !token.matchesPinnedCA(

@@ -58,6 +58,25 @@ private func newcomer(_ roles: HostRoles = .node, name: String = "h2", at last: 
     #expect(Array(words.dropFirst(4)) == flags)
   }
 
+  @Test func `a token that replaces a host has that host's roles by default`() throws {
+    let hosts = try Hosts(.small)
+    for (name, roles) in [("h0", try hosts.record(0).roles), ("absent", .node)] {
+      let create = JoinTokens.create(in: try hosts.cluster.plan(), roles: nil, replacing: name)
+      let records = JoinTokens.records(in: try hosts.cluster.run(create).store.range.kvs).values
+      #expect(records.first { $0.replaced?.name == name }?.roles == roles)
+      #expect(hosts.cluster.output.contains("no host named") == (name == "absent"))
+    }
+  }
+
+  @Test func `a token is listed until it is deleted`() throws {
+    let hosts = try Hosts(.small)
+    let (cluster, token, plan) = (hosts.cluster, try hosts.token(), try hosts.cluster.plan())
+    try cluster.run(JoinTokens.list(in: plan))
+    #expect(cluster.output.contains(token.id) && !cluster.output.contains(token.secret))
+    try cluster.run(JoinTokens.delete(token.id, in: plan))
+    #expect(cluster.failure(of: JoinTokens.delete(token.id, in: plan)).contains("not found"))
+  }
+
   @Test func `the firewall stays open until the last token expires`() throws {
     let hosts = try Hosts(.small)
     let now = hosts.cluster.world.clock.wall.milliseconds

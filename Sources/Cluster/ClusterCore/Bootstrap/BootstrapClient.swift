@@ -22,15 +22,11 @@ struct BootstrapClient: Sendable {
     at name: String, for token: JoinToken,
     _ decide: @escaping @Sendable (IPv4Address) throws -> HostStep
   ) -> HostStep {
-    let discover = HostStep.peer(.call(BootstrapCall(.discover, to: name, trusting: nil))).then {
-      .keys(.parseCAs($0.response["authorities"]?.string ?? ""))
-    }
-    return discover.then { host in
-      let response = host.response
+    let offer = discover(name).then { .keys(.parseCAs($0.response["authorities"]?.string ?? "")) }
+    return offer.then { host in
+      let (response, offered) = (host.response, host.certificates.offered)
       guard
-        let pinned = host.certificates.offered.first(where: {
-          token.matchesPinnedCA(fingerprint: $0.fingerprint)
-        }),
+        let pinned = offered.first(where: { token.matchesPinnedCA(fingerprint: $0.fingerprint) }),
         let address = response["address"].flatMap(IPv4Address.decode)
       else {
         throw CommandError(
@@ -60,7 +56,7 @@ struct BootstrapClient: Sendable {
   static func findControlPlaneHost(
     at name: String, _ decide: @escaping @Sendable (IPv4Address) throws -> HostStep
   ) -> HostStep {
-    HostStep.peer(.call(BootstrapCall(.discover, to: name, trusting: nil))).then {
+    discover(name).then {
       guard let address = $0.response["address"].flatMap(IPv4Address.decode) else {
         throw CommandError("\(name) is not a control plane host")
       }
@@ -74,19 +70,21 @@ struct BootstrapClient: Sendable {
     .decide { host in
       let trusted = plan.caBundlePath(.storeNodes, in: host.directory)
       return .forEach(plan.otherServers(with: .controlPlane)) { server in
-        HostStep.peer(.call(BootstrapCall(.discover, to: "\(server.address)", trusting: trusted)))
-          .then {
-            let version = $0.response["version"]?.string ?? ""
-            guard
-              let violation = VersionSkew.skewViolation(
-                to: ProductVersion.text, roles: plan.roles, controlPlane: version)
-            else { return [] }
-            throw CommandError(violation)
-          } orElse: { _ in
-            []
-          }
+        Self.discover("\(server.address)", trusting: trusted).then {
+          let violation = VersionSkew.skewViolation(
+            to: ProductVersion.text, roles: plan.roles,
+            controlPlane: $0.response["version"]?.string ?? "")
+          if let violation { throw CommandError(violation) }
+          return []
+        } orElse: { _ in
+          []
+        }
       }
     }
+  }
+
+  private static func discover(_ name: String, trusting file: String? = nil) -> HostStep {
+    .peer(.call(BootstrapCall(.discover, to: name, trusting: file)))
   }
 
   // MARK: - With the host's certificate
@@ -123,12 +121,9 @@ struct BootstrapClient: Sendable {
 
   /// Requests a change of this host's record. A change of roles requires a token.
   func requestChange(to record: Host, token: JoinToken?) -> HostStep {
-    callAnyServer(
-      .change,
-      [
-        "host": record.json, "token": token.map { "\($0)" }.json,
-        "version": .string(ProductVersion.text),
-      ])
+    let (token, version) = (token?.description, ProductVersion.text)
+    return callAnyServer(
+      .change, ["host": record.json, "token": token.json, "version": version.json])
   }
 
   /// Tries the other control plane hosts in turn. The first one varies, to spread the load.

@@ -7,19 +7,17 @@ import NodeNetworkCore
 extension BootstrapServer {
   /// Decides from the requesting host and its token's record, if the token and the version are
   /// accepted.
-  func authorizeJoin(
-    _ plan: ClusterPlan, _ decide: @escaping @Sendable (Host, JoinTokenRecord) throws -> HostStep
-  ) -> HostStep {
+  func authorizeJoin(_ decide: @escaping @Sendable (Host, JoinTokenRecord) throws -> HostStep)
+    -> HostStep
+  {
     .decide { _ in
+      let unknown = HostList.Rejection(JoinTokenRecord.unknownTokenMessage)
       guard let joining = Host(body["host"]),
         let token = body["token"]?.string.flatMap(JoinToken.init)
-      else {
-        throw HostList.Rejection(JoinTokenRecord.unknownTokenMessage)
-      }
+      else { throw unknown }
       return HostStep.read(key: Bytes(JoinTokens.prefix + token.id)).then { host in
-        guard let record = JoinTokenRecord(host.store.range.kvs.first?.value.json) else {
-          throw HostList.Rejection(JoinTokenRecord.unknownTokenMessage)
-        }
+        let stored = host.store.range.kvs.first
+        guard let record = JoinTokenRecord(stored?.value.json) else { throw unknown }
         let reason =
           record.rejectionReason(to: joining.roles, digest: token.secret.sha256Digits, at: host.now)
           ?? VersionSkew.skewViolation(
@@ -63,17 +61,12 @@ extension BootstrapServer {
         "\(joining.name) is a DNS name of the API server: use a different --name")
     }
     let register = HostStep.withNode(joining.name) { hasNode in
-      var request = JoinRequest(joiningHost: joining, podRange: plan.nodeSettings.clusterRange)
-      (request.apiAddress, request.replaced, request.hasNode) = (
-        plan.membership?.apiAddress, token.replaced, hasNode
-      )
-      return .updateHost { [request] host in
-        let secret = body["hostSecret"]?.string ?? host.nonce
-        return try request.recordForJoiningHost(
-          in: host.records.hostList, history: host.files.history.adding(host.records)
-        ) {
-          "\($0)/\(secret)".sha256Digits
-        }
+      .updateHost { host in
+        let history = host.files.history.adding(host.records)
+        let uid = history.newUID(for: joining, secret: body["hostSecret"]?.string ?? host.nonce)
+        return try history.includingUnregisteredHosts(host.records.hostList).recordForJoiningHost(
+          joining, as: uid, podRange: plan.nodeSettings.clusterRange,
+          apiAddress: plan.membership?.apiAddress, replacing: token.replaced, hasNode: hasNode)
       }
     }
     let steps: HostStep = [
@@ -81,84 +74,75 @@ extension BootstrapServer {
     ]
     return steps.then { host in
       let record = host.storedHost ?? joining
-      return try issue(to: record, keys, plan, host.records.hostList, host.records.authorities).then
-      { host in
-        var response = host.response.object ?? JSONObject()
-        (response["host"], response["clusterSettings"]) = (
-          record.json, host.settings?.limited(to: record.roles).json
-        )
-        if isControlPlane { response["clusterKey"] = .string(try host.files.requireClusterKey()) }
+      return try issue(to: record, plan, host.records.hostList, host.records.authorities).then {
+        var response = $0.response.object ?? JSONObject()
+        response["host"] = record.json
+        response["clusterSettings"] = $0.settings?.limited(to: record.roles).json
+        if isControlPlane { response["clusterKey"] = .string(try $0.files.requireClusterKey()) }
         return [
-          .log(
-            .info, "accepted a host's request to join",
-            ["host": record.name, "address": "\(record.address)", "roles": "\(record.roles)"]),
-          .respond(.object(response)),
+          .log("accepted a host's request to join", about: record), .respond(.object(response)),
         ]
       }
     }
   }
 
-  public func renew(_ plan: ClusterPlan) throws -> HostStep {
-    let keys = try publicKeys
+  func renew(_ plan: ClusterPlan) throws -> HostStep {
     let renewal = HostStep.store(.readRecords).then { host in
-      let list = host.files.history.adding(host.records).excludingRemovedHosts(
-        host.records.hostList)
-      let authorities = host.records.authorities
-      switch try identity.decideRenewal(
-        claiming: Host(body["host"]), in: list, podRange: plan.nodeSettings.clusterRange,
-        apiAddress: plan.membership?.apiAddress)
-      {
-      case .register(let node):
-        return [
-          .registerAgain(node),
-          .log(.info, "host registered again", ["host": node.name, "address": "\(node.address)"]),
-          try issue(to: node, keys, plan, list, authorities),
-        ]
-      case .issue(let record):
-        let requireNode = HostStep.withNode(record.name) { hasNode in
-          guard !hasNode else { return [] }
-          throw HostList.Rejection(
-            "the Node \(record.name) was deleted: run 'keelson reset', then join again")
-        }
-        return [
-          .when(record.roles == .node, requireNode),
-          try issue(to: record, keys, plan, list, authorities),
-        ]
-      }
+      let list = host.admittedHosts
+      // After a restore, the store may lack the record of a node. The node then supplies it.
+      let lost = Host(body["host"]).flatMap { $0.roles == .node && !list.contains($0) ? $0 : nil }
+      let record = try identity.host(in: lost.map { HostList([$0]) } ?? list)
+      let check = lost == nil ? requireNode(of: record) : try registerAgain(record, plan)
+      return [check, try issue(to: record, plan, list, host.records.authorities)]
     } orElse: { error in
       HostStep.keys(.readCAs).then { host in
         let servers = plan.membership?.servers ?? HostList()
         guard error is StoreError,
           let record = try identity.serverRecord(in: servers, history: host.files.history)
         else { throw error }
-        return try issue(to: record, keys, plan, servers, host.certificates.authorities)
+        return try issue(to: record, plan, servers, host.certificates.authorities)
       }
     }
-    return [.keys(.checkPublicKeys(keys)), renewal]
+    return [.keys(.checkPublicKeys(try publicKeys)), renewal]
+  }
+
+  private func requireNode(of record: Host) -> HostStep {
+    guard record.roles == .node else { return [] }
+    return .withNode(record.name) { hasNode in
+      guard !hasNode else { return [] }
+      throw HostList.Rejection(
+        "the Node \(record.name) was deleted: run 'keelson reset', then join again")
+    }
+  }
+
+  /// The certificate proves only the name and the uid of the record that the node has sent.
+  private func registerAgain(_ node: Host, _ plan: ClusterPlan) throws -> HostStep {
+    guard node.validationError == nil, node.address != plan.membership?.apiAddress,
+      plan.nodeSettings.clusterRange.subnet(node.podRangeIndex, prefixLength: 24) != nil
+    else { throw HostList.Rejection("the host's address or pod range is invalid") }
+    let fields: KeyValuePairs = ["host": node.name, "address": "\(node.address)"]
+    return [.registerAgain(node), .log(.info, "host registered again", fields)]
   }
 
   /// Signs a host's certificates, and adds the other data that it needs to reach the servers. A
   /// control plane host signs its own certificates.
   private func issue(
-    to record: Host, _ keys: HostPublicKeys, _ localPlan: ClusterPlan, _ list: HostList,
-    _ authorities: SharedCAs?
+    to record: Host, _ localPlan: ClusterPlan, _ list: HostList, _ authorities: SharedCAs?
   ) throws -> HostStep {
     guard let authorities else {
       throw CommandError("the cluster's CA certificates are missing from the store")
     }
     let plan = localPlan.assigned(to: record)
-    let sign = HostStep.decide { host in
-      let leaves =
-        plan.hasCAKeys
-        ? [] : LeafCertificateSpec.all(of: plan, in: host.files.environment.ofOtherHost)
-      return .keys(
-        .issue(leaves, keys, authorities, validity: plan.certificateValidity.leafValidity))
-    }
-    return sign.then {
+    let validity = plan.certificateValidity.leafValidity
+    return HostStep.decide { host in
+      let environment = host.files.environment.ofOtherHost
+      let leaves = plan.hasCAKeys ? [] : LeafCertificateSpec.all(of: plan, in: environment)
+      return .keys(.issue(leaves, try publicKeys, authorities, validity: validity))
+    }.then {
       .respond([
         "leaves": $0.certificates.issued.json, "authorities": authorities.json,
-        "servers": list.servers.json,
-        "api": plan.membership?.api ?? .null, "overlay": .string(plan.network.overlay.rawValue),
+        "servers": list.servers.json, "api": plan.membership?.api ?? .null,
+        "overlay": .string(plan.network.overlay.rawValue),
       ])
     }
   }
@@ -168,8 +152,20 @@ extension BootstrapServer {
       guard let key = body["publicKey"]?.string else {
         throw HostList.Rejection("the request has no publicKey")
       }
-      return HostPublicKeys(host: key, dns: body["dnsPublicKey"]?.string)
+      return (key, body["dnsPublicKey"]?.string)
     }
+  }
+}
+
+extension HostMembershipHistory {
+  /// Derives a uid from the joining host's secret. Every host can read the uid, but only the
+  /// joining host can repeat its join. The uid of a removed host is never used again.
+  fileprivate func newUID(for host: Host, secret: String) -> String {
+    var uid = host.name
+    repeat {
+      uid = String("\(uid)/\(secret)".sha256Digits.prefix(Host.uidLength))
+    } while removed.contains(uid)
+    return uid
   }
 }
 

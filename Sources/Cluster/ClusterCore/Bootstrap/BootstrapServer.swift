@@ -14,23 +14,15 @@ public struct BootstrapServer: Sendable {
 
   /// The sender of a request.
   public struct Client: Sendable {
-    public let address: String
-    public let identity: HostCertificateIdentity?
-    let certificateExpiry: WallTime?
+    public typealias Certificate = (commonName: String, organizations: [String], expiry: WallTime?)
 
-    /// `certificate` is nil unless the client has presented one that a CA of the cluster signed.
-    public init(
-      address: String,
-      certificate: (commonName: String, organizations: [String], expiry: WallTime?)?
-    ) {
+    let address: String
+    /// Nil unless the client has presented a certificate that a CA of the cluster signed.
+    let certificate: Certificate?
+
+    public init(address: String, certificate: Certificate?) {
       self.address = address
-      certificateExpiry = certificate?.expiry
-      identity = certificate.map {
-        let uids = $0.organizations.compactMap {
-          $0.removingPrefix(LeafCertificateSpec.organization(ofUID: ""))
-        }
-        return HostCertificateIdentity(name: $0.commonName, uids: uids.map { String($0) })
-      }
+      self.certificate = certificate
     }
   }
 
@@ -82,12 +74,11 @@ public struct BootstrapServer: Sendable {
           "cluster": .string(plan.token), "time": $0.now.milliseconds.json,
         ])
       }
-    case .settings:
-      return authorizeJoin(plan) { joining, _ in offerSettings(of: plan, to: joining) }
-    case .join: return authorizeJoin(plan) { try admit($0, with: $1, plan) }
+    case .settings: return authorizeJoin { joining, _ in offerSettings(of: plan, to: joining) }
+    case .join: return authorizeJoin { try admit($0, with: $1, plan) }
     case .renew: return try renew(plan)
     case .leave:
-      guard let expiry = client.certificateExpiry, host.now < expiry else {
+      guard let expiry = client.certificate?.expiry, host.now < expiry else {
         throw HostList.Rejection("this request requires an unexpired host certificate")
       }
       return withCaller { caller, host in
@@ -115,23 +106,21 @@ public struct BootstrapServer: Sendable {
 
   // MARK: - Hosts with a certificate
 
-  public var identity: HostCertificateIdentity {
+  var identity: HostCertificateIdentity {
     get throws {
-      guard let identity = client.identity else {
+      guard let certificate = client.certificate else {
         throw HostList.Rejection("this request requires a host certificate")
       }
-      return identity
+      let prefix = LeafCertificateSpec.organization(ofUID: "")
+      let uids = certificate.organizations.compactMap { $0.removingPrefix(prefix) }
+      return HostCertificateIdentity(name: certificate.commonName, uids: uids.map { String($0) })
     }
   }
 
   private func withCaller(_ decide: @escaping @Sendable (Host, HostState) throws -> HostStep)
     -> HostStep
   {
-    HostStep.store(.readRecords).then { host in
-      let hosts = host.files.history.adding(host.records).excludingRemovedHosts(
-        host.records.hostList)
-      return try decide(try identity.host(in: hosts), host)
-    }
+    HostStep.store(.readRecords).then { try decide(try identity.host(in: $0.admittedHosts), $0) }
   }
 
   private func isCallerRemoved(_ host: HostState) throws -> Bool {
@@ -185,7 +174,7 @@ public struct BootstrapServer: Sendable {
         "the request came from \(client.address), not from \(desired.address): make the new "
           + "address the source address for traffic to the control plane hosts")
     }
-    let authorize = authorizeJoin(plan) { _, token in
+    let authorize = authorizeJoin { _, token in
       guard token.replaced == nil else {
         throw HostList.Rejection("a token that replaces a host cannot change roles")
       }
@@ -194,12 +183,8 @@ public struct BootstrapServer: Sendable {
     let change = HostStep.changeHost(to: desired, in: plan).then { host in
       let key =
         hasToken && desired.roles.contains(.controlPlane) ? try host.files.requireClusterKey() : nil
-      return [
-        .log(
-          .info, "host changed",
-          ["host": desired.name, "address": "\(desired.address)", "roles": "\(desired.roles)"]),
-        .respond(["host": host.storedHost.json, "clusterKey": key.json]),
-      ]
+      let response: JSONValue = ["host": host.storedHost.json, "clusterKey": key.json]
+      return [.log("host changed", about: desired), .respond(response)]
     }
     return [.when(hasToken, authorize), change]
   }
@@ -207,4 +192,15 @@ public struct BootstrapServer: Sendable {
 
 extension HostStep {
   public static func respond(_ body: JSONValue) -> HostStep { .update { $0.response = body } }
+
+  static func log(_ text: String, about host: Host) -> HostStep {
+    .log(.info, text, ["host": host.name, "address": "\(host.address)", "roles": "\(host.roles)"])
+  }
+}
+
+extension HostState {
+  /// The hosts in the store, without the removed ones that a restore has brought back.
+  var admittedHosts: HostList {
+    files.history.adding(records).excludingRemovedHosts(records.hostList)
+  }
 }

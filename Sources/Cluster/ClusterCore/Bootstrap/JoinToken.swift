@@ -11,15 +11,13 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
   /// certificates.
   public let pin: String
 
-  public static let randomByteCount = 13
   private static let lengths = (id: 6, secret: 20, pin: 32)
 
-  /// `fingerprint` is the CA's SHA-256 in hexadecimal digits.
-  public init(random: Bytes, fingerprint: String) {
-    precondition(random.count == Self.randomByteCount, "a token has its share of randomness")
-    let digits = Hex.encode(random)
-    id = String(digits.prefix(Self.lengths.id))
-    secret = String(digits.suffix(Self.lengths.secret))
+  /// `nonce` and `fingerprint`, which is the CA's SHA-256, are in hexadecimal digits.
+  init(nonce: String, fingerprint: String) {
+    precondition(nonce.count >= Self.lengths.id + Self.lengths.secret, "the secret is random")
+    id = String(nonce.prefix(Self.lengths.id))
+    secret = String(nonce.dropFirst(Self.lengths.id).prefix(Self.lengths.secret))
     pin = String(fingerprint.prefix(Self.lengths.pin))
   }
 
@@ -42,7 +40,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
 /// join.
 public struct JoinTokenRecord: Hashable, Sendable {
   /// The SHA-256 of the secret.
-  private let digest: String
+  let digest: String
   /// The roles that a joining host may request.
   public let roles: HostRoles
   public let expiry: WallTime
@@ -55,17 +53,6 @@ public struct JoinTokenRecord: Hashable, Sendable {
     public let name: String
     /// Nil if no host had the name.
     public let uid: String?
-
-    public init(name: String, uid: String?) {
-      self.name = name
-      self.uid = uid
-    }
-  }
-
-  public init(digest: String, roles: HostRoles, expiry: WallTime) {
-    self.digest = digest
-    self.roles = roles
-    self.expiry = expiry
   }
 
   /// The error for an unknown or expired token. It does not reveal whether the token exists.
@@ -82,7 +69,9 @@ public struct JoinTokenRecord: Hashable, Sendable {
     return "the join token allows only the roles \(roles); "
       + "run 'keelson token create --roles \(requestedRoles)' on a control plane host"
   }
+}
 
+extension JoinTokenRecord {
   public init?(_ json: JSONValue?) {
     guard let digest = json?["digest"]?.string, let expiry = json?["endMilliseconds"]?.int64,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })

@@ -18,7 +18,6 @@ final class BootstrapListener: PlainHTTPDelegate {
   private var openRequests = 0
 
   private static let openRequestsMax = 64
-  private static let bodyBytesMax = 16 << 10
 
   init(_ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
     self.directory = directory
@@ -33,11 +32,9 @@ final class BootstrapListener: PlainHTTPDelegate {
     // Each request is authorized separately, and a removed host must be able to learn its status.
     settings.ignoresDenyList = true
     var limits = HTTPServerLimits()
-    limits.bodyBytesMax = Self.bodyBytesMax
-    let server = HTTPServer(
-      loop: loop, delegate: self, logger: logger, limits: limits)
-    self.server = server
-    try server.listen(
+    limits.bodyBytesMax = 16 << 10
+    server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
+    try server?.listen(
       on: SocketAddress(.anyV4, port: HostMembership.hostAgentPort),
       settings: ChannelSettings(tls: try TLSContext(settings)))
   }
@@ -50,9 +47,9 @@ final class BootstrapListener: PlainHTTPDelegate {
     openRequests += 1
     let port = LoopBound(self, on: loop)
     Task(executorPreference: loop) { [directory, loop, logger] in
-      let (status, responseBody) = await BootstrapListener.handle(
+      let (status, body) = await BootstrapListener.handle(
         request, in: directory, loop: loop, logger: logger)
-      loop.submit { port.value.respond(status, responseBody, on: stream) }
+      loop.submit { port.value.respond(status, body, on: stream) }
     }
   }
 
@@ -72,20 +69,18 @@ final class BootstrapListener: PlainHTTPDelegate {
     let shell = HostShell(directory, loop: loop)
     shell.logger = logger
     do {
-      return (
-        .ok, try await shell.run(BootstrapServer(method, body: body, from: client).steps).response
-      )
+      let state = try await shell.run(BootstrapServer(method, body: body, from: client).steps)
+      return (.ok, state.response)
     } catch {
       let (status, body) = BootstrapServer.response(for: error)
-      return (status == 403 ? .forbidden : status == 404 ? .notFound : .serviceUnavailable, body)
+      return (StatusCode(rawValue: UInt16(status)), body)
     }
   }
 
-  private func respond(_ status: StatusCode, _ responseBody: JSONValue, on stream: HTTPStreamID) {
+  private func respond(_ status: StatusCode, _ json: JSONValue, on stream: HTTPStreamID) {
     openRequests -= 1
-    server?.respond(
-      status, ["content-type": "application/json"], body: Bytes(responseBody.text() + "\n"),
-      on: stream)
+    let body = Bytes(json.text() + "\n")
+    server?.respond(status, ["content-type": "application/json"], body: body, on: stream)
   }
 
   func requestClosed(on stream: HTTPStreamID) {

@@ -1,11 +1,6 @@
 import Base
 import ClusterCore
 public import CommandKit
-import Cryptography
-import EtcdAPI
-import EventLoop
-import Linux
-import StoreClient
 
 extension Command {
   public static let token = Command(
@@ -37,21 +32,10 @@ extension Command {
     guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
       throw InvalidFlagError("--ttl: must be between 1s and 8760h")
     }
-    let name = values.nonEmptyText("replace")
-    var roles = try values.roles()
-    if let name {
-      let hosts = try await plan.tokenStore(in: directory, loop: loop).records().allHosts(
-        with: HostMembershipHistory(in: directory))
-      if let host = hosts[name] {
-        if !values.isGiven("roles") { roles = host.roles }
-      } else {
-        printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
-      }
-    }
-    printOutput(
-      try await directory.run(
-        JoinTokens.create(in: plan, roles: roles, ttl: time, replacing: name), loop: loop
-      ).contents?.text ?? "")
+    let roles = values.isGiven("roles") ? try values.roles() : nil
+    let create = JoinTokens.create(
+      in: plan, roles: roles, ttl: time, replacing: values.nonEmptyText("replace"))
+    printOutput(try await directory.run(create, loop: loop).contents?.text ?? "")
     return 0
   }
 
@@ -60,13 +44,7 @@ extension Command {
   ) {
     .forClusterCommand("keelson token list")
   } runOnCluster: { _, plan, directory, loop in
-    let grants = JoinTokens.records(
-      in: try await plan.tokenStore(in: directory, loop: loop).client.range(
-        RangeRequest(prefix: Bytes(JoinTokens.prefix))
-      ).kvs)
-    let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
-      .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
-    printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
+    try await directory.run(JoinTokens.list(in: plan), loop: loop)
     return 0
   }
 
@@ -78,28 +56,9 @@ extension Command {
     guard !values.operands.isEmpty else {
       throw InvalidFlagError("expected one or more token IDs; run 'keelson token list' to see them")
     }
-    let store = try plan.tokenStore(in: directory, loop: loop)
-    for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
-      guard
-        try await store.client.deleteRange(DeleteRangeRequest(key: Bytes(JoinTokens.prefix + id)))
-          .deleted > 0
-      else {
-        throw CommandError(
-          "join token \"\(id)\" not found",
-          advice: "run 'keelson token list' to see the token IDs")
-      }
-      printOutput("token \(id) deleted")
-    }
+    let ids = values.operands.map { String($0.prefix { $0 != "." }) }
+    try await directory.run(.forEach(ids) { JoinTokens.delete($0, in: plan) }, loop: loop)
     return 0
-  }
-}
-
-extension ClusterPlan {
-  /// Returns the store of a control plane host in a multi-host cluster, which manages the tokens.
-  fileprivate func tokenStore(in directory: ClusterDirectory, loop: EventLoop) throws -> HostStore {
-    _ = try requireMembership()
-    try requireControlPlane()
-    return HostStore(try StoreClientFactory(plan: self, directory: directory, loop: loop).client())
   }
 }
 
