@@ -1,8 +1,8 @@
-import AddOnBundles
+public import AddOnBundles
 import Base
-import ClusterCore
+public import ClusterCore
 public import CommandKit
-import EventLoop
+public import EventLoop
 
 extension Command {
   public static let addOn = Command(
@@ -19,19 +19,10 @@ extension Command {
     operands: addOnNames
   ) {
     .forClusterCommand("keelson addon list", operands: "[NAME...]")
-  } runOnCluster: { values, plan, directory, loop in
+  } runOnCluster: { values, _, directory, loop in
     let named = try values.operands.map(AddOn.named)
-    var listing = AddOnListing()
-    for addOn in named.isEmpty ? AddOn.all : named {
-      let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
-      let session = try AddOnInstaller(host, timeout: .zero, loop: loop)
-      let record = try await session.objects.readRecord()
-      var problem: String?
-      if let record, record.state == .enabled {
-        problem = try await session.healthProblem(of: record)
-      }
-      listing.add(addOn, record: record, failure: problem)
-    }
+    let list = AddOnInstaller.with(named.isEmpty ? AddOn.all : named) { $0.addToListing }
+    let listing = try await directory.run(list, loop: loop).workloads.listing
     printOutput(TextTable.kubectl.text(listing.overview), terminator: "")
     if !named.isEmpty {
       printOutput("\n" + TextTable.kubectl.text(listing.settings), terminator: "")
@@ -48,8 +39,11 @@ extension Command {
     flags.declare(
       "set", .repeated, help: "set an add-on setting, as KEY=VALUE (see keelson addon list NAME)")
     return flags
-  } run: { flags, arguments in
-    changeAddOn(flags, arguments) { try await $0.enable(assigning: $1.repeatedValues("set")) }
+  } runOnCluster: { values, _, directory, loop in
+    let (addOn, timeout) = try values.addOnToChange()
+    try await directory.enable(
+      addOn, assigning: values.repeatedValues("set"), within: timeout, loop: loop)
+    return 0
   }
 
   private static let addOnDisable = Command(
@@ -60,14 +54,17 @@ extension Command {
     flags.declare("purge", .boolean, help: "also delete the add-on's data")
     flags.declareConfirmationFlag()
     return flags
-  } run: { flags, arguments in
-    changeAddOn(flags, arguments) { installer, values in
-      let purges = values.boolean("purge")
-      if purges {
-        try values.confirmDestruction(of: await installer.objects.boundClaims(), by: "the purge")
-      }
-      try await installer.disable(purges: purges)
+  } runOnCluster: { values, _, directory, loop in
+    let (addOn, timeout) = try values.addOnToChange()
+    let purges = values.boolean("purge")
+    if purges {
+      let found = try await directory.run(
+        AddOnInstaller.with([addOn]) { $0.findBoundClaims }, loop: loop)
+      try values.confirmDestruction(of: found.workloads.claims, by: "the purge")
     }
+    try await directory.run(
+      AddOnInstaller.with([addOn], within: timeout) { $0.disable(purges: purges) }, loop: loop)
+    return 0
   }
 
   private static func addOnFlags(_ verb: String) -> FlagSet {
@@ -77,26 +74,33 @@ extension Command {
       help: "how long to wait for the command to finish, at most 1h")
     return flags
   }
+}
 
-  private static func changeAddOn(
-    _ flags: FlagSet, _ arguments: [String],
-    _ change: @escaping @Sendable (AddOnInstaller, FlagValues) async throws -> Void
-  ) -> Int32 {
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard values.operands.count == 1 else {
-        throw InvalidFlagError(
-          "expected one add-on name; available add-ons: "
-            + AddOn.all.map(\.name).joined(separator: ", "))
-      }
-      let timeout = values.duration("timeout")
-      guard timeout > .zero, timeout <= .seconds(3600) else {
-        throw InvalidFlagError("--timeout must be greater than 0 and at most 1h")
-      }
-      try SelectedCluster(values).requireWritable()
-      let host = AddOnHostFiles(
-        addOn: try .named(values.operands[0]), plan: plan, directory: directory)
-      try await change(try AddOnInstaller(host, timeout: timeout, loop: loop), values)
-      return 0
+extension FlagValues {
+  fileprivate func addOnToChange() throws -> (AddOn, timeout: Duration) {
+    guard operands.count == 1 else {
+      throw InvalidFlagError(
+        "expected one add-on name; available add-ons: "
+          + AddOn.all.map(\.name).joined(separator: ", "))
     }
+    let timeout = duration("timeout")
+    guard timeout > .zero, timeout <= .seconds(3600) else {
+      throw InvalidFlagError("--timeout must be greater than 0 and at most 1h")
+    }
+    try SelectedCluster(self).requireWritable()
+    return (try .named(operands[0]), timeout)
+  }
+}
+
+extension ClusterDirectory {
+  /// Enables an add-on on this host, in place of `previousHost` if one is given.
+  public func enable(
+    _ addOn: AddOn, assigning settings: [String] = [], from previousHost: String? = nil,
+    within timeout: Duration, loop: EventLoop
+  ) async throws {
+    let step = AddOnInstaller.with([addOn], from: previousHost, within: timeout) {
+      try $0.enable(assigning: settings)
+    }
+    try await run(step, loop: loop)
   }
 }

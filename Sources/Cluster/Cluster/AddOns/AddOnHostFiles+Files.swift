@@ -3,7 +3,11 @@ import Base
 import ClusterCore
 import CommandKit
 import Cryptography
+import ImageStore
+import ImageStoreCore
 import Linux
+import NodeAgent
+import NodeAgentCore
 
 extension AddOnHostFiles {
   func readInstallation() throws -> AddOnInstallation? {
@@ -52,6 +56,19 @@ extension AddOnHostFiles {
     where try Files.exists(parent) && Files.list(parent).isEmpty {
       try Files.removeDirectory(parent)
     }
+  }
+
+  func removeImages() throws {
+    let images = ImageDirectory(directory.images)
+    for image in try images.readCatalog().images where image.repository == imageRepository {
+      do { try images.removeTagOrImage(image.names[0]) { PodDirectory($0).title } } catch .inUse {
+        throw CommandError(
+          "cannot delete the image of the add-on \(addOn.name): a pod still uses it",
+          advice: "find the pod with 'keelson get pods -A', delete it, then run the command again")
+      }
+    }
+    // An interrupted `enable` may have left a partial image.
+    if !addOn.packedPrograms.isEmpty { try images.removeTemporaryFiles() }
   }
 
   /// Updates the kubeconfig and the copies of the CA certificates. The copies let a pod mount them

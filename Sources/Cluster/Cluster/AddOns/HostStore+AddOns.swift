@@ -10,5 +10,4 @@ extension HostStore {
   func addOnRecords() async throws -> [AddOnRecord] {
     AddOnRecord.all(in: try await client.range(RangeRequest(prefix: AddOnRecord.keyPrefix)).kvs)
   }
-
 }

@@ -31,6 +31,9 @@ public struct AddOnHostFiles: Sendable {
   /// The path of a file that exists while this host runs the add-on as a standby for another host.
   public var standbyMarker: String { path + "/standby" }
   public var installationFile: String { path + "/addon.json" }
+  /// No registry can have this host name (RFC 2606), so a pull never replaces an add-on's image.
+  public static let imagePrefix = "keelson.invalid/addons/"
+  public var imageRepository: String { Self.imagePrefix + addOn.name }
 
   /// Returns the inputs of the add-on's bundle, except the image, which only the API objects need.
   public func makeContext(_ installation: AddOnInstallation) -> AddOnContext {
@@ -49,5 +52,4 @@ public struct AddOnHostFiles: Sendable {
     context.settings = addOn.effectiveSettings(with: installation.choices)
     return context
   }
-
 }
