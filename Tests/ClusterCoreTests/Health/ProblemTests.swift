@@ -1,7 +1,8 @@
 import Base
-import ClusterCore
 import JSON
 import Testing
+
+@testable import ClusterCore
 
 @Suite struct `The problems that components report` {
   private var snapshot = healthy()

@@ -1,7 +1,8 @@
-import JSON
 import Base
-import ClusterCore
+import JSON
 import Testing
+
+@testable import ClusterCore
 
 @Suite struct `Host inventory files` {
   private let text = """
@@ -73,46 +74,52 @@ import Testing
 
 @Suite struct `Planning the changes that bring hosts in line with the inventory` {
   private let desired = host("n1", 4)
-  private var plan = FleetPlan(program: "p", files: ["f": "1"])
+  private let plan = FleetPlan(program: "p", files: ["f": "1"], unit: "")
+  private var cluster: String? = "ours"
   private var healthy = FleetPlan.HostState()
 
   init() {
-    plan.cluster = "ours"
     (healthy.program, healthy.files, healthy.hasCluster) = ("p", ["f": "1"], true)
     healthy.report = FleetHostReport(host: desired, cluster: "ours")
   }
 
-  private func changes(_ drift: (inout FleetPlan.HostState) -> Void) -> [FleetPlan.Change] {
+  private func changes(_ drift: (inout FleetPlan.HostState) -> Void) throws -> [FleetPlan.Change] {
     var found = healthy
     drift(&found)
-    return plan.changes(for: desired, observed: found)
+    return try plan.changes(for: desired, observed: found, in: cluster)
   }
 
-  @Test func `the plan is empty for a healthy host, and has one change for each kind of drift`() {
-    #expect(changes { _ in } == [])
-    #expect(changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
-    #expect(changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running (a, b)")])
+  @Test func `the plan is empty for a healthy host, and has one change for each kind of drift`()
+    throws
+  {
+    #expect(try changes { _ in } == [])
+    #expect(try changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
     #expect(
-      changes { $0.report?.invalidCertificates = ["c"] } == [
+      try changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running (a, b)")])
+    #expect(
+      try changes { $0.report?.invalidCertificates = ["c"] } == [
         .start(drift: "no valid certificate (c)")
       ])
-    #expect(changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
+    #expect(try changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
   }
 
-  @Test mutating func `the plan completes an interrupted server join`() {
+  @Test mutating func `the plan completes an interrupted server join`() throws {
     var server = host("c1", 1, .all)
     server.isServing = false
     healthy.report?.host = server
-    #expect(plan.changes(for: server, observed: healthy) == [.start(drift: "join was interrupted")])
+    #expect(
+      try plan.changes(for: server, observed: healthy, in: cluster) == [
+        .start(drift: "join was interrupted")
+      ])
   }
 
-  @Test mutating func `the plan creates a cluster only if there is none`() {
+  @Test mutating func `the plan creates a cluster only if there is none`() throws {
     let first: [FleetPlan.Change] = [
       .installProgram(isMissing: true), .copy(file: "f", isMissing: true),
     ]
-    #expect(changes { $0 = FleetPlan.HostState() } == first + [.join])
-    plan.cluster = nil
-    #expect(changes { $0 = FleetPlan.HostState() } == first + [.initialize])
+    #expect(try changes { $0 = FleetPlan.HostState() } == first + [.join])
+    cluster = nil
+    #expect(try changes { $0 = FleetPlan.HostState() } == first + [.initialize])
   }
 
   @Test func `the plan changes nothing on a host with another cluster or identity`() {
@@ -121,13 +128,11 @@ import Testing
       { $0.report = nil },
     ]
     for drift in drifts {
-      let planned = changes { found in
-        found.files = [:]
-        drift(&found)
-      }
-      guard case .conflict? = planned.first, planned.count == 1 else {
-        Issue.record("\(planned)")
-        continue
+      #expect(throws: CommandError.self) {
+        try changes { found in
+          found.files = [:]
+          drift(&found)
+        }
       }
     }
   }

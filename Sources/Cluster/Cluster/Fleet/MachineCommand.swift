@@ -39,8 +39,8 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.boolean("no-join") else {
-        return runOnEventLoop { _ in
-          try RemoteHost(values).installKeelson()
+        return runOnEventLoop { loop in
+          try await runOnRemoteHosts(RemoteHost(values).provisionWithThisProgram(), loop: loop)
           printOutput("Next, run 'keelson swarm init' or 'keelson swarm join' on that host.")
           return 0
         }
@@ -48,13 +48,10 @@ extension Command {
       return runOnCluster(flags, arguments) { values, plan, directory, loop in
         let (host, membership) = (try RemoteHost(values), try plan.requireMembership())
         try plan.requireControlPlane()
-        try host.installKeelson()
-        let line =
-          try await directory.run(
-            JoinTokens.create(in: plan, roles: host.entry.host.roles, ttl: .seconds(120)),
-            loop: loop
-          ).contents?.text ?? ""
-        printOutput(try host.join(membership.host.address, tokenIn: line), terminator: "")
+        let token = JoinTokens.create(in: plan, roles: host.host.roles, ttl: .seconds(120))
+        let join = host.join(membership.host.address, createToken: token)
+        let state = try await directory.run([host.provisionWithThisProgram(), join], loop: loop)
+        printOutput(state.contents?.text ?? "", terminator: "")
         return 0
       }
     }
@@ -71,23 +68,13 @@ extension RemoteHost {
     else { throw InvalidFlagError("expected NAME and an IPv4 address in --generic-ip-address") }
     let host = Host(name: values.operands[0], address: address, roles: try values.roles())
     if let validationError = host.validationError { throw InvalidFlagError(validationError) }
-    let options = [
-      ("-F", "ssh-config"), ("-i", "generic-ssh-key"), ("-l", "generic-ssh-user"),
-      ("-p", "generic-ssh-port"),
-    ]
-    self.init(
-      entry: FleetInventory.HostEntry(host: host, destination: "\(address)"),
-      ssh: try Self.sshCommandLine(options: options.map { ($0, values.nonEmptyText($1)) }))
+    let ssh = try sshCommandLine(
+      config: values.nonEmptyText("ssh-config"), key: values.nonEmptyText("generic-ssh-key"),
+      user: values.nonEmptyText("generic-ssh-user"), port: values.nonEmptyText("generic-ssh-port"))
+    self.init(host, destination: "\(address)", ssh: ssh)
   }
 
-  fileprivate func installKeelson() throws {
-    let steps = StepPrinter()
-    guard try !readHostState(files: []).hasCluster else {
-      throw CommandError(
-        "\(entry.destination) already belongs to a cluster",
-        advice: "use 'keelson fleet apply' to repair or upgrade it")
-    }
-    try install(program: try Files.read(try Machine.executablePath()))
-    steps.printStep(name, "installed \(Self.programPath)")
+  fileprivate func provisionWithThisProgram() throws -> HostStep {
+    provision(with: try Files.read(try Machine.executablePath()))
   }
 }

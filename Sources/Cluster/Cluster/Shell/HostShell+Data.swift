@@ -2,7 +2,6 @@ import AddOnBundles
 import Base
 import ClusterCore
 import CommandKit
-import KubeClient
 
 extension HostShell {
   func perform(_ effect: DataEffect, _ state: inout HostState) async throws {
@@ -32,9 +31,7 @@ extension HostShell {
       try files.install(installation, bundle: files.addOn.bundle(files.makeContext(installation)))
     case .removeAddOnFiles(let name): try addOn(name).removeFiles(purges: false)
     case .takeOverAddOn(let name, let source):
-      var installer = try AddOnInstaller(try addOn(name), timeout: .seconds(300), loop: loop)
-      installer.previousHost = source
-      try await installer.enable(assigning: [])
+      try await directory.enable(.named(name), from: source, within: .seconds(300), loop: loop)
     case .fetch(let item, let source):
       let plan = try state.files.requirePlan()
       let trusted = plan.caBundlePath(HealthEndpoint.certificate(of: source).domain, in: directory)
@@ -52,9 +49,7 @@ extension HostShell {
       try await ClaimTransfer.move(
         try ClaimName.parse(claims), to: node, access: access, steps: steps, isConfirmed: true)
     case .evictPods(let node, let timeout):
-      let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
-      try await NodeDrain(node: node, api: api, loop: loop, evictsUnmanagedPods: true)
-        .evictPods(within: timeout, advice: "fix this, then run the command again")
+      try await directory.run(NodeDrain(node).evictAllPods(within: timeout), loop: loop)
     }
   }
 }

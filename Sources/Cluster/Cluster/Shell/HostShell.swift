@@ -3,6 +3,7 @@ import ClusterCore
 import CommandKit
 import Cryptography
 import EventLoop
+import KubeClient
 import Linux
 import StoreClient
 
@@ -22,6 +23,7 @@ final class HostShell {
 
   var locks: [HostLock: HeldFile] = [:]
   var clients: [StoreConnection: StoreClient] = [:]
+  var apiClient: APIClient?
   var startedSupervisor: Process?
   var newKeys: (host: PrivateKey, dns: PrivateKey)?
   var purge: ClusterPurge?

@@ -50,7 +50,7 @@ extension Command {
     }
     guard start.waits else { return try finishStart(of: directory, values) }
     if values.boolean("demo") {
-      try await ClusterDemo(plan: plan, directory: directory, loop: loop, steps: steps).run()
+      try await shell.runDemo(of: plan)
     }
     try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
     return try finishStart(of: directory, values)

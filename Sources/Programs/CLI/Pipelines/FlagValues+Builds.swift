@@ -39,9 +39,7 @@ extension FlagValues {
       let cluster = try SelectedCluster(self)
       try cluster.requireWritable()
       guard let directory = cluster.directory else { throw missing }
-      let host = AddOnHostFiles(
-        addOn: .pipelines, plan: try .readExisting(in: directory), directory: directory)
-      try await AddOnInstaller(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
+      try await directory.enable(.pipelines, within: .seconds(120), loop: loop)
     }
   }
 }

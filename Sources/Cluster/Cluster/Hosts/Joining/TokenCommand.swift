@@ -61,15 +61,3 @@ extension Command {
     return 0
   }
 }
-
-extension JoinToken {
-  init(in text: String) throws {
-    let words = text.split(whereSeparator: \.isWhitespace)
-    guard let token = words.compactMap({ JoinToken(String($0)) }).last else {
-      throw CommandError(
-        "cannot get a join token: 'keelson token create' on the control plane host did not print one"
-      )
-    }
-    self = token
-  }
-}

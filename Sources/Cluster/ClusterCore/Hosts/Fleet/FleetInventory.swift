@@ -4,7 +4,7 @@ public import JSON
 /// The inventory file of `keelson fleet`: the cluster's desired hosts, and their SSH settings.
 public struct FleetInventory: Sendable {
   /// The hosts: first the servers in file order, and then the worker nodes.
-  public private(set) var entries: [HostEntry] = []
+  public private(set) var entries: [RemoteHost] = []
   /// The flags of `init`, each as `--name=value`.
   public private(set) var clusterFlags: [String] = []
   /// The binary to install on the hosts, or nil for the running binary.
@@ -12,15 +12,6 @@ public struct FleetInventory: Sendable {
   /// The local paths of the files to copy, by their path in each host's cluster directory.
   public private(set) var files: [String: String] = [:]
   public private(set) var ssh = SSHSettings()
-
-  public struct HostEntry: Sendable {
-    public let host: Host
-    public let destination: String
-
-    public init(host: Host, destination: String) {
-      (self.host, self.destination) = (host, destination)
-    }
-  }
 
   /// Nil values come from the user's SSH configuration.
   public struct SSHSettings: Sendable {
@@ -90,7 +81,7 @@ public struct FleetInventory: Sendable {
     if clusterFlags.contains("--api-address=\(address)") {
       throw field["address"].error("must differ from cluster.api-address")
     }
-    entries.append(HostEntry(host: host, destination: destination))
+    entries.append(RemoteHost(host, destination: destination))
   }
 
   private mutating func readSSHSettings(_ field: JSONField) throws(JSONFieldError) {

@@ -1,32 +1,21 @@
 import Base
 
 /// Compares a host's desired and observed state, and decides which changes it needs.
-public struct FleetPlan: Sendable {
+struct FleetPlan: Sendable {
   /// The observed state of one host. Files are represented by their digests.
-  public struct HostState: Hashable, Sendable {
-    public var program: String?
+  struct HostState: Sendable {
+    var program: String?
     /// The digests of the inventory's files that exist on the host.
-    public var files: [String: String] = [:]
-    public var hasCluster = false
+    var files: [String: String] = [:]
+    var hasCluster = false
     /// Nil if the host is not in a multi-host cluster, or if its binary cannot report its state.
-    public var report: FleetHostReport?
-    /// Nil on a host without systemd.
-    public var service: SystemdUnitState?
-
-    public init() {}
+    var report: FleetHostReport?
+    /// Nil on a host without systemd. `unit` is the digest of the file that `keelson fleet` has
+    /// installed.
+    var service: (unit: String?, isEnabledAndActive: Bool)?
   }
 
-  public struct SystemdUnitState: Hashable, Sendable {
-    /// The digest of the unit file that `keelson fleet` has installed.
-    let unit: String?
-    public let isEnabledAndActive: Bool
-
-    public init(unit: String?, isEnabledAndActive: Bool) {
-      (self.unit, self.isEnabledAndActive) = (unit, isEnabledAndActive)
-    }
-  }
-
-  public enum Change: Hashable, Sendable, CustomStringConvertible {
+  enum Change: Hashable, Sendable, CustomStringConvertible {
     case installProgram(isMissing: Bool)
     case copy(file: String, isMissing: Bool)
     case initialize
@@ -35,10 +24,8 @@ public struct FleetPlan: Sendable {
     case start(drift: String)
     case upgrade(processes: [String])
     case enableService
-    /// A conflict that an administrator must resolve, because data would be lost.
-    case conflict(String)
 
-    public var description: String {
+    var description: String {
       switch self {
       case .installProgram(let isMissing):
         "the keelson binary \(Self.differenceText(isMissing)): install it"
@@ -49,7 +36,6 @@ public struct FleetPlan: Sendable {
       case .upgrade(let processes):
         "outdated \(processes.joined(separator: ", ")): run keelson upgrade apply"
       case .enableService: "does not start at boot with the current unit: enable keelson.service"
-      case .conflict(let reason): reason
       }
     }
 
@@ -58,22 +44,17 @@ public struct FleetPlan: Sendable {
     }
   }
 
-  private let program: String
-  private let files: [String: String]
-  private let unit: String
-  /// The ID of the cluster that the hosts must belong to, or nil if none exists yet.
-  public var cluster: String?
+  /// The digests that every host must have.
+  let program: String
+  let files: [String: String]
+  let unit: String
 
-  /// `program`, `unit` and the values of `files` are the digests that every host must have.
-  public init(program: String, files: [String: String], unit: String = "") {
-    self.unit = unit
-    self.program = program
-    self.files = files
-  }
-
-  /// Returns the changes in order. Applying one may reveal further changes.
-  public func changes(for host: Host, observed: HostState) -> [Change] {
-    if let reason = conflictReason(host, observed) { return [.conflict(reason)] }
+  /// Returns the changes in order. Applying one may reveal further changes. `cluster` is the ID of
+  /// the cluster that the host must belong to, or nil if none exists yet.
+  ///
+  /// Throws for a conflict that an administrator must resolve, because data would be lost.
+  func changes(for host: Host, observed: HostState, in cluster: String?) throws -> [Change] {
+    if let reason = conflictReason(host, observed, cluster) { throw CommandError(reason) }
     var changes: [Change] = []
     if observed.program != program {
       changes.append(.installProgram(isMissing: observed.program == nil))
@@ -98,7 +79,8 @@ public struct FleetPlan: Sendable {
     return changes + service
   }
 
-  private func conflictReason(_ desired: Host, _ observed: HostState) -> String? {
+  private func conflictReason(_ desired: Host, _ observed: HostState, _ cluster: String?) -> String?
+  {
     guard let report = observed.report else {
       guard observed.hasCluster, observed.program == program else { return nil }
       return "the host has a single-host cluster or a damaged cluster: run keelson status on it"

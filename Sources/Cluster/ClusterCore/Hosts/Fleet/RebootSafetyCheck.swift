@@ -1,8 +1,8 @@
-public import JSON
+import JSON
 
 /// Decides from the output of `keelson status -o json` whether a host may be rebooted.
-public struct RebootSafetyCheck {
-  private let status: JSONValue
+struct RebootSafetyCheck: Sendable {
+  let status: JSONValue
 
   /// The findings that do not reduce the cluster's ability to tolerate the loss of one host.
   private static let harmless: Set<HealthFinding.ID> = [
@@ -13,12 +13,8 @@ public struct RebootSafetyCheck {
     .backendUnreachable, .claimWithoutHost, .dataWithoutClaim, .componentDegraded, .singleCAHolder,
   ]
 
-  public init(status: JSONValue) {
-    self.status = status
-  }
-
   /// The reason why the cluster is degraded, or nil if it is not.
-  public var degradation: String? {
+  var degradation: String? {
     guard let findings = status["findings"]?.array else { return "'keelson status' has no result" }
     return findings.first {
       $0["id"]?.string.flatMap(HealthFinding.ID.init).map(Self.harmless.contains) != true
@@ -26,7 +22,7 @@ public struct RebootSafetyCheck {
   }
 
   /// Returns what a healthy cluster would lack while the host is down, or nil if nothing.
-  public func outageReason(without host: Host) -> String? {
+  func outageReason(without host: Host) -> String? {
     let others = (status["hosts"]?.array ?? []).filter { $0["name"]?.string != host.name }
       .compactMap { $0["roles"]?.string.flatMap { HostRoles($0) } }
     if host.roles.contains(.store), status["store"]?["failureTolerance"]?.int64 ?? 0 < 1 {
