@@ -10,59 +10,64 @@ struct ClusterChecks {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  let isForProduction: Bool
+  let report: DoctorReport
 
-  func run(into report: inout DoctorReport) async {
-    await report.runCheck("cluster") {
-      let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
-      let results = health.findings.map { finding -> CheckResult in
-        let fix = finding.fix.split(byte: "\n").joined(separator: "; ")
-        return finding.severity == .info
-          ? .warning(finding.message, fix: fix) : .failed(finding.message, fix: fix)
-      }
-      return results.isEmpty ? [.passed("'keelson status' finds no problems")] : results
-    }
+  var store: StoreClientFactory { StoreClientFactory(plan: plan, directory: directory, loop: loop) }
+
+  func run(isForProduction: Bool) async {
+    await report.run("cluster", checkHealth)
     guard (try? ClusterProcesses(directory: directory).isSupervised()) == true else { return }
-    await report.runCheck("privileges") { try checkPrivileges() }
-    await report.runCheck("hosts") { try checkHostConnectivity() }
-    await report.runCheck("pod network") {
-      let check = PodNetworkCheck(
-        plan: plan, directory: directory, loop: loop, includesOtherHosts: true)
-      guard let result = try await check.run(timeout: .seconds(5)) else { return [] }
-      guard plan.nodeSettings.usesCNIPlugins else { return [.passed(result)] }
-      return [.warning(result, fix: "test connections between your pods with 'keelson net check'")]
+    await report.run("privileges") { try checkPrivileges(isForProduction: isForProduction) }
+    await report.run("hosts", checkHostConnectivity)
+    await report.run("pod network", checkPodNetwork)
+  }
+
+  private func checkHealth() async throws {
+    let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
+    if health.findings.isEmpty { report.pass("'keelson status' finds no problems") }
+    for finding in health.findings {
+      let fix = finding.fix.split(byte: "\n").joined(separator: "; ")
+      report.problem(finding.message, fix: fix, isFailure: finding.severity != .info)
     }
   }
 
-  private func checkPrivileges() throws -> [CheckResult] {
-    guard Machine.userID == 0 else { return [] }
+  private func checkPodNetwork() async throws {
+    let check = PodNetworkCheck(
+      plan: plan, directory: directory, loop: loop, includesOtherHosts: true)
+    guard let result = try await check.run(timeout: .seconds(5)) else { return }
+    guard plan.nodeSettings.usesCNIPlugins else { return report.pass(result) }
+    report.warn(result, fix: "test connections between your pods with 'keelson net check'")
+  }
+
+  private func checkPrivileges(isForProduction: Bool) throws {
+    guard Machine.userID == 0 else { return }
     guard let (text, fix) = try PrivilegeDropper.runningAsRootProblem(in: directory) else {
-      return [.passed("the store, the control plane, DNS and the add-ons run without root")]
+      return report.pass("the store, the control plane, DNS and the add-ons run without root")
     }
-    return [isForProduction ? .failed(text, fix: fix) : .warning(text, fix: fix)]
+    report.problem(text, fix: fix, isFailure: isForProduction)
   }
 
   /// Connects to each port that this host uses on the other hosts.
-  private func checkHostConnectivity() throws -> [CheckResult] {
+  private func checkHostConnectivity() throws {
     let hosts = try plan.otherHosts(in: directory)
-    guard !hosts.isEmpty else { return [] }
-    let findings = hosts.compactMap { host -> CheckResult? in
-      // Report only the first unreachable port of each host, so that the check stays fast if the
-      // host is down.
+    let earlierFailures = report.failureCount
+    for host in hosts {
       for port in ports(on: host) {
         do throws(Errno) {
           try TestPod.connectFromHost(to: IPEndpoint(host.address, port: port))
         } catch {
-          return .failed(
+          report.fail(
             "cannot connect to TCP port \(port) of \(host.name) (\(host.address)): "
               + error.description.lowercased(),
             fix: "run 'keelson doctor' on \(host.name), and check the firewalls between the hosts; "
               + "if the host no longer exists, run 'keelson hosts remove \(host.name)'")
+          // Skip the other ports, so that the check stays fast if the host is down.
+          break
         }
       }
-      return nil
     }
-    return findings.isEmpty ? [.passed("the other hosts' cluster ports are reachable")] : findings
+    guard !hosts.isEmpty, report.failureCount == earlierFailures else { return }
+    report.pass("the other hosts' cluster ports are reachable")
   }
 
   private func ports(on host: Host) -> [UInt16] {

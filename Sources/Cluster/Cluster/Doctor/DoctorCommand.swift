@@ -17,19 +17,15 @@ extension Command {
     let plan = try ClusterPlan.read(directory)
     let isForProduction = values.boolean("production")
     if isForProduction { try ClusterPlan.readExisting(in: directory).requireControlPlane() }
-    var report = DoctorReport()
-    await HostChecks(plan: plan, directory: directory).run(into: &report)
+    let report = DoctorReport()
+    await HostChecks(plan: plan, directory: directory, report: report).run()
     if let plan {
-      await ClusterChecks(
-        plan: plan, directory: directory, loop: loop, isForProduction: isForProduction
-      )
-      .run(into: &report)
-      if isForProduction {
-        let store = StoreClientFactory(plan: plan, directory: directory, loop: loop)
-        await ProductionChecks(store: store).run(into: &report)
-      }
+      let checks = ClusterChecks(plan: plan, directory: directory, loop: loop, report: report)
+      await checks.run(isForProduction: isForProduction)
+      if isForProduction { await checks.runProductionChecks() }
     } else {
-      report.addResults("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
+      let text = "none in \(directory.path); 'keelson up' creates one"
+      await report.run("cluster") { report.pass(text) }
     }
     printOutput("\n" + report.summary)
     return report.failureCount == 0 ? 0 : 1

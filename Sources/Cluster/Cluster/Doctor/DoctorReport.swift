@@ -2,25 +2,11 @@ import Base
 import ClusterCore
 import CommandKit
 
-/// One result of a check of `keelson doctor`.
-enum CheckResult {
-  case passed(String)
-  /// A limitation that does not affect the exit code.
-  case warning(String, fix: String)
-  case failed(String, fix: String)
-
-  /// Passes with `text` if the condition holds, and otherwise fails with `problem` or that text.
-  static func expect(_ condition: Bool, _ text: String, else problem: String? = nil, fix: String)
-    -> CheckResult
-  {
-    condition ? .passed(text) : .failed(problem ?? text, fix: fix)
-  }
-}
-
-/// Prints the findings of `keelson doctor` as they are made, and counts the problems.
-struct DoctorReport {
+/// Prints the results of `keelson doctor` as they are found, and counts the problems.
+final class DoctorReport {
   private(set) var failureCount = 0
   private var warningCount = 0
+  private var checkName = ""
 
   private static let (statusWidth, nameWidth) = (6, 14)
 
@@ -29,36 +15,38 @@ struct DoctorReport {
     return "Failures: \(failureCount). Warnings: \(warningCount)."
   }
 
-  /// An error counts as a failure, and the remaining checks still run.
-  mutating func runCheck(_ name: String, _ body: () async throws -> [CheckResult]) async {
-    do { addResults(name, try await body()) } catch let error as CommandError {
-      addResults(name, [.failed(error.message, fix: error.advice)])
+  /// Runs a check. An error counts as a failure, and the remaining checks still run.
+  func run(_ name: String, _ check: () async throws -> Void) async {
+    checkName = name
+    do { try await check() } catch let error as CommandError {
+      fail(error.message, fix: error.advice)
     } catch {
-      addResults(name, [.failed("cannot run this check: \(error)", fix: "")])
+      fail("cannot run this check: \(error)", fix: "")
     }
   }
 
-  mutating func addResults(_ name: String, _ findings: [CheckResult]) {
-    for finding in findings {
-      switch finding {
-      case .passed(let text): Self.printResult("ok", name, text, fix: "")
-      case .warning(let text, let fix):
-        warningCount += 1
-        Self.printResult("WARN", name, text, fix: fix)
-      case .failed(let text, let fix):
-        failureCount += 1
-        Self.printResult("FAIL", name, text, fix: fix)
-      }
-    }
+  func pass(_ text: String) { printResult("ok", text, fix: "") }
+  func warn(_ text: String, fix: String) { problem(text, fix: fix, isFailure: false) }
+  func fail(_ text: String, fix: String) { problem(text, fix: fix, isFailure: true) }
+
+  /// A problem that is not a failure is a warning, which does not affect the exit code.
+  func problem(_ text: String, fix: String, isFailure: Bool) {
+    if isFailure { failureCount += 1 } else { warningCount += 1 }
+    printResult(isFailure ? "FAIL" : "WARN", text, fix: fix)
   }
 
-  private static func printResult(_ status: String, _ name: String, _ text: String, fix: String) {
+  /// Passes with `text` if the condition holds, and otherwise fails with `problem` or that text.
+  func expect(_ condition: Bool, _ text: String, else problem: String? = nil, fix: String) {
+    if condition { pass(text) } else { fail(problem ?? text, fix: fix) }
+  }
+
+  private func printResult(_ status: String, _ text: String, fix: String) {
     func padded(_ text: String, _ width: Int) -> String {
       text + String(repeating: " ", count: max(1, width - text.count))
     }
     let lines = text.split(byte: "\n").map(String.init) + (fix.isEmpty ? [] : ["-> " + fix])
     printOutput(
-      padded(status, statusWidth) + padded(name, nameWidth)
-        + lines.joined(separator: "\n" + padded("", statusWidth + nameWidth)))
+      padded(status, Self.statusWidth) + padded(checkName, Self.nameWidth)
+        + lines.joined(separator: "\n" + padded("", Self.statusWidth + Self.nameWidth)))
   }
 }
