@@ -1,8 +1,9 @@
 import AddOnBundles
 import Base
-import ClusterCore
 import JSON
 import Testing
+
+@testable import ClusterCore
 
 private let now = WallTime(milliseconds: 1_800_000_000_000)
 
@@ -39,7 +40,7 @@ func healthy(controlHosts: Int = 3) -> HealthSnapshot {
     snapshot.hosts.append(host)
   }
   snapshot.backups = []
-  snapshot.apiAddress = .init(address: "192.0.2.100", responds: true)
+  snapshot.apiAddress = (address: "192.0.2.100", responds: true)
   return snapshot
 }
 
@@ -99,6 +100,17 @@ extension HealthSnapshot {
     snapshot.members[1].servesReads = servesReads
     #expect(snapshot.ids == ["MemberDown"])
     #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("check the disk"))
+  }
+
+  @Test mutating func `a member with a hung disk does not count towards the failure tolerance`() {
+    snapshot.members[1].errors = ["etcdserver: this member's disk is not responding"]
+    var health = ClusterHealth(snapshot)
+    #expect(health.store.failureTolerance == 0 && health.findings[0].severity == .warning)
+
+    snapshot.members[2].errors = snapshot.members[1].errors
+    health = ClusterHealth(snapshot)
+    #expect(health.findings.map(\.severity) == [.critical, .critical])
+    #expect(health.findings[0].message.hasSuffix("the store cannot accept writes"))
   }
 
   @Test

@@ -175,7 +175,7 @@ extension HealthSnapshot {
   }
 
   @Test mutating func `makes the cause of a virtual IP outage critical, and shows both`() throws {
-    snapshot.apiAddress = .init(address: "192.0.2.100", responds: false)
+    snapshot.apiAddress = (address: "192.0.2.100", responds: false)
     try snapshot.inject(.init("APIServerDown", .apiServer, .notRunning), on: 0)
     #expect(snapshot.ids == ["APIServerDown", "VirtualIPDown"])
     #expect(ClusterHealth(snapshot).findings.allSatisfy { $0.severity == .critical })

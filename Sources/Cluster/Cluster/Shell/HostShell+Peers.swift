@@ -20,8 +20,8 @@ extension HostShell {
         of: daemon, in: ClusterNetwork(plan, directory: directory),
         try ClusterProcesses(directory: directory))
     case .probeAPIAddress(let plan, let address, let path, let timeout):
-      let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop).status(
-        of: path, at: address, timeout: timeout)
+      let observer = ClusterObserver(plan: plan, directory: directory, loop: loop)
+      let status = await observer.status(of: path, at: address, timeout: timeout)
       state.readiness =
         status.map { $0 == .ok ? .ready : .notReady("HTTP status \($0.rawValue)") }
         ?? .unreachable("no response")

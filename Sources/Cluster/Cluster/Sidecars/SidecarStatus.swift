@@ -10,90 +10,80 @@ import StoreClient
 /// The rows of `keelson status` for sidecars: components that the user starts separately, beside a
 /// store.
 struct SidecarStatus {
-  let store: ClusterPlan
-  let directory: ClusterDirectory
+  private(set) var rows: [[String]] = []
+  private(set) var failed: [HealthSnapshot.Sidecar] = []
 
   private static let reconcilers: Bytes = "/reconcilers/"
   /// The maximum number of range requests for listing the leader elections. Skipping the `keys/`
   /// entries of a reconciler takes one request.
   private static let requestsMax = 200
 
-  /// A sidecar that was started on this host.
-  typealias Entry = (sidecar: HealthSnapshot.Sidecar, process: ProcessStatus?)
-
   /// The time after its start within which an agent must send its first heartbeat.
   private static let heartbeatSecondsMax: Int64 = 15
 
-  /// Returns the sidecars that were started on this host, except those that take part in a leader
-  /// election.
-  func localSidecars(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
-    guard store.allowsSidecars else { return [] }
-    let processes = try ClusterProcesses(directory: directory)
-    var entries: [Entry] = []
+  /// Observes the sidecars that were started on this host, and the candidates of all elections.
+  mutating func read(
+    _ stored: StoredState, _ access: StoreClientFactory, _ processes: ClusterProcesses
+  ) async throws {
+    let (store, directory, loop) = (access.plan, access.directory, access.loop)
     // `isHung` returns nil if the read that it depends on has failed.
-    func addSidecarEntry(
+    func add(
       _ name: String, _ command: String, _ finding: HealthFinding.ID,
-      isHung: (ProcessStatus) async throws -> Bool?
+      isHung: (HostProcess) async throws -> Bool?
     ) async throws {
       guard Files.exists(directory.pidFile(of: name)) else { return }
-      let process = try processes.process(name)
+      let process = try processes.process(name).map(HostProcess.init)
       var sidecar = HealthSnapshot.Sidecar(name, command: command, finding: finding)
       if let process {
         sidecar.state = try await isHung(process).map { $0 ? .notResponding : .running } ?? .unknown
       }
-      entries.append((sidecar, process))
+      let label = finding == .nodeAgentDown ? "agent \(name)" : name
+      rows.append(ObservedProcess.row(label, process, sidecar.state.rawValue))
+      if sidecar.state != .running { failed.append(sidecar) }
     }
-    func isHeartbeatOverdue(_ process: ProcessStatus) -> Bool {
+    func isHeartbeatOverdue(_ process: HostProcess) -> Bool {
       // Without the store, the state is unknown at any age.
-      stored.records == nil || HostProcess(process).ageSeconds > Self.heartbeatSecondsMax
+      stored.records == nil || process.ageSeconds > Self.heartbeatSecondsMax
     }
 
+    defer { rows += stored.electionRows ?? [] }
     for role in ClusterComponent.Role.allCases {
       let name = role.rawValue
-      let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
+      let isCandidate = stored.electionRows?.contains { $0[0].hasPrefix(bytes: name + "-") }
       if isCandidate == true { continue }
-      let finding: HealthFinding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      try await addSidecarEntry(name, name, finding) {
+      try await add(name, name, role == .scheduler ? .schedulerDown : .controllerManagerDown) {
         isHeartbeatOverdue($0) ? isCandidate.map { !$0 } : false
       }
     }
-    guard let plan = try SidecarPlan(store: store, directory: directory).readPlan() else {
-      return entries
-    }
+    guard let plan = try SidecarPlan(store: store, directory: directory).readPlan() else { return }
+    // A refused connection is no fault, because a sidecar may be starting, or its user may have
+    // chosen another port.
+    let faults = [ReadinessProbe.timedOut, ReadinessProbe.bridgeMissing]
     for server in plan.apiServers where store.isStoreOnly {
-      try await addSidecarEntry(server.name, "apiserver", .apiServerDown) { _ in
-        try await ReadinessProbe(plan: plan, directory: directory, loop: loop)
-          .readinessRequestTimesOut(
-            at: server.url)
+      try await add(server.name, "apiserver", .apiServerDown) { _ in
+        let probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
+        return faults.contains(await probe.readiness(of: server))
       }
     }
     for node in plan.nodes {
-      try await addSidecarEntry(node, "agent --node \(node)", .nodeAgentDown) { process in
-        guard isHeartbeatOverdue(process) else { return false }
-        return stored.nodes[node].map { !NodeHealth(node, entries: $0).hasHeartbeat }
+      try await add(node, "agent --node \(node)", .nodeAgentDown) {
+        isHeartbeatOverdue($0) ? stored.nodes[node].map { !$0.health.hasHeartbeat } : false
       }
     }
-    guard let network = plan.activeNetwork(in: directory) else { return entries }
-    for site in network.networkNamespaces {
-      for (daemon, command, finding) in [
-        (site.proxy, "proxy", HealthFinding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
-      ] {
-        try await addSidecarEntry(daemon.name, command, finding) { _ in
-          // Without the bridge, the request would go to the default gateway.
-          if let bridge = network.bridge, try bridge.lookUpOwner() != .thisCluster { return true }
-          return await ReadinessProbe(loop: loop).readinessRequestTimesOut(
-            at: "http://\(daemon.health)")
-        }
+    guard let network = plan.activeNetwork(in: directory) else { return }
+    for daemon in network.daemons {
+      let isProxy = network.networkNamespaces.contains { $0.proxy.name == daemon.name }
+      try await add(daemon.name, isProxy ? "proxy" : "dns", isProxy ? .proxyDown : .dnsDown) { _ in
+        let probe = ReadinessProbe(loop: loop)
+        return faults.contains(try await probe.readiness(of: daemon, in: network, processes))
       }
     }
-    return entries
   }
 
   /// Returns the candidates of all elections, on any host.
   static func electionRows(_ client: StoreClient) async throws(StoreError) -> [[String]] {
-    var rows = try await LeaderElections.read(client).summaries.map {
-      [quotedIfUnprintable($0), "-", "-", $1]
-    }
+    let summaries = try await LeaderElections.read(client).summaries
+    var rows = summaries.map { [quotedIfUnprintable($0), "-", "-", $1] }
     var elections: [Bytes: [KeyValue]] = [:]
     var request = RangeRequest(prefix: reconcilers)
     (request.limit, request.keysOnly) = (100, true)

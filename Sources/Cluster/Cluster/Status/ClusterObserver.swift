@@ -1,16 +1,12 @@
-import AddOnBundles
 import Base
 import ClusterCore
 import CommandKit
+import Cryptography
 import EtcdAPI
 import EventLoop
 import HTTP
-import JSON
 import Linux
-import NodeAgentCore
-import Objects
-import ReconcilerKit
-import StoreClient
+import Transport
 
 /// Collects a `HealthSnapshot`. It queries all hosts and members directly and concurrently, so it
 /// finishes within a few seconds even if they are down or the store has no quorum.
@@ -23,59 +19,56 @@ struct ClusterObserver: Sendable {
     StoreClientFactory(plan: plan, directory: directory, loop: loop)
   }
 
-  /// The hosts, nodes, backups and add-ons, as read from the store.
-  private struct StoredClusterState: Sendable {
-    var hosts: [Host]?
-    var nodes: [String: NodeHealth] = [:]
-    var backups: [HostBackupStatus]?
-    var objects: ClusterView?
-    var addOns: [AddOnRecord] = []
-  }
+  typealias Observation = (status: ClusterStatus, health: ClusterHealth)
+  private typealias Response = (host: Host, observed: ObservedHost, member: MemberProbe?)
 
-  func health() async throws -> ClusterHealth {
-    try await readStatusAndHealth(localOnly: false).health
-  }
+  func health() async throws -> ClusterHealth { try await observe(localOnly: false).health }
 
   /// Reads the cluster's state. If most members respond but there is no quorum, it reads the state
   /// again, because they may be electing a leader.
-  func readStatusAndHealth(localOnly: Bool) async throws -> (
-    status: ClusterStatus, health: ClusterHealth
-  ) {
-    let first = try await readStatusAndHealthOnce(localOnly: localOnly)
-    return first.health.store.mayBeElecting
-      ? try await readStatusAndHealthOnce(localOnly: localOnly) : first
+  func observe(localOnly: Bool) async throws -> Observation {
+    let first = try await observeOnce(localOnly: localOnly)
+    return first.health.store.mayBeElecting ? try await observeOnce(localOnly: localOnly) : first
   }
 
-  private func readStatusAndHealthOnce(localOnly: Bool) async throws -> (
-    status: ClusterStatus, health: ClusterHealth
-  ) {
+  /// Observes this host. It first waits briefly for a planned restart, which is not a fault.
+  func observeHost(includesCluster: Bool) async throws -> ClusterStatus {
+    let shell = HostShell(directory, loop: loop)
+    defer { extendLifetime(shell) }
+    // Take the lock only if its file exists, because the file cannot be created on a full disk.
+    if plan.membership != nil, Files.exists(directory.replacementLock) {
+      try await shell.run(.awaitReplacement(within: ClusterStatus.timeout))
+    }
+    return try await .read(plan, directory: directory, loop: loop, includesCluster: includesCluster)
+  }
+
+  private func observeOnce(localOnly: Bool) async throws -> Observation {
     // Reading the local copy of the host list needs no quorum.
     let known = localOnly ? [] : try plan.otherHosts(in: directory)
-    async let first = queryHosts(known)
-    async let reading = localOnly ? StoredClusterState() : readStore()
-    async let apiAddress = localOnly ? nil : probeAPIAddress()
-    let (status, report) = try await HostHealth.readStatusAndHealth(
-      plan, directory: directory, loop: loop)
-    let stored = try await reading
-    let hosts = stored.hosts ?? known
-    let added = hosts.filter { host in !known.contains { Self.isSameHost($0, host) } }
-    let results = try await queryHosts(added) + first
-
+    async let first = known.concurrentMap { await query($0) }
+    async let apiAddress = localOnly ? nil : checkAPIAddress()
+    let status = try await observeHost(includesCluster: !localOnly)
     let local = ObservedHost(
       name: plan.hostName, address: "\(plan.membership?.host.address ?? .loopback)",
-      roles: plan.roles, response: .report(report))
+      roles: plan.roles, response: .report(try HostHealth(status)))
+    let stored = status.stored
+    let hosts = stored.otherHosts ?? known
+    let added = hosts.filter { host in !known.contains { Self.isSameHost($0, host) } }
+    let responses = try await added.concurrentMap { await query($0) } + first
+
     var snapshot = HealthSnapshot(hosts: [local])
-    var probes = status.members.map(\.probe)
+    var probes = status.members
     for host in hosts {
-      guard let result = results.first(where: { Self.isSameHost($0.host, host) }) else { continue }
-      var observed = result.observed
-      observed.isJoining = host.roles.isServer && !host.isServing && stored.hosts != nil
-      observed.nodes = stored.nodes[host.name].map { [$0] } ?? []
-      snapshot.hosts.append(observed)
-      if var member = result.member {
-        if member.health.failure != nil { member.health.isVoter = host.isServing }
-        probes.append(member)
+      guard var response = responses.first(where: { Self.isSameHost($0.host, host) }) else {
+        continue
       }
+      response.observed.isJoining =
+        host.roles.isServer && !host.isServing && stored.otherHosts != nil
+      response.observed.nodes = stored.nodes[host.name].map { [$0.health] } ?? []
+      snapshot.hosts.append(response.observed)
+      guard var member = response.member else { continue }
+      if member.health.failure != nil { member.health.isVoter = host.isServing }
+      probes.append(member)
     }
     snapshot.members = localOnly ? probes.map(\.health) : try await memberHealth(probes)
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
@@ -83,7 +76,7 @@ struct ClusterObserver: Sendable {
     (snapshot.objects, snapshot.addOns) = (stored.objects, stored.addOns)
     snapshot.usesCNIPlugins = plan.nodeSettings.usesCNIPlugins
     snapshot.startCommand = plan.startCommand
-    snapshot.failedSidecars = status.failedSidecars
+    snapshot.failedSidecars = status.sidecars.failed
     return (status, ClusterHealth(snapshot))
   }
 
@@ -91,19 +84,15 @@ struct ClusterObserver: Sendable {
     (one.name, one.address, one.roles) == (other.name, other.address, other.roles)
   }
 
-  private func queryHosts(_ hosts: [Host]) async throws -> [(
-    host: Host, observed: ObservedHost, member: MemberProbe?
-  )] {
-    try await hosts.concurrentMap { host in
-      async let observed = HealthEndpoint(directory: directory, loop: loop).fetchHealth(
-        host, plan: plan)
-      guard host.roles.contains(.store) else { return (host, await observed, nil) }
-      let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasSingleCA)
-      let url =
-        plan.roles.isServer ? member.clientURL(at: host.address) : member.nodeURL(at: host.address)
-      let probe = await MemberProbe(member, host: host.name, url: url, access)
-      return (host, await observed, probe)
-    }
+  private func query(_ host: Host) async -> Response {
+    let endpoint = HealthEndpoint(directory: directory, loop: loop)
+    async let observed = endpoint.fetchHealth(host, plan: plan)
+    guard host.roles.contains(.store) else { return (host, await observed, nil) }
+    let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasSingleCA)
+    let url =
+      plan.roles.isServer ? member.clientURL(at: host.address) : member.nodeURL(at: host.address)
+    let probe = await MemberProbe(member.name, host: host.name, url: url, access)
+    return (host, await observed, probe)
   }
 
   /// Compares the members with the Raft membership, which alone determines the quorum.
@@ -125,61 +114,39 @@ struct ClusterObserver: Sendable {
     return try await planned
       + others.concurrentMap { entry in
         let name = entry.name.isEmpty ? String(entry.id, radix: 16) : entry.name
-        var member = MemberHealth(name: name, host: "", url: entry.clientURLs.first ?? "")
-        guard member.url.isEmpty else { return await MemberProbe(member, access).health }
+        if let url = entry.clientURLs.first, !url.isEmpty {
+          return await MemberProbe(name, host: "", url: url, access).health
+        }
+        var member = MemberHealth(name: name, host: "", url: "")
         member.failure = "it was added, but has never started"
         return member
       }
   }
 
-  private func readStore() async throws -> StoredClusterState {
-    guard let (client, records) = try await access.firstServingMember() else {
-      return StoredClusterState()
-    }
-    return try await HostStore(client).runAndClose {
-      var stored = StoredClusterState()
-      let prefix = Bytes(HostBackupStatus.keyPrefix)
-      stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
-        HostBackupStatus(try? JSONValue(parsing: $0.value))
-      }
-      if plan.isStoreOnly {
-        stored.backups =
-          ScheduledBackup(plan: plan, directory: directory, loop: loop).localStatus.map { [$0] }
-          ?? []
-      }
-      if plan.roles.contains(.controlPlane) {
-        stored.addOns = (try? await HostStore(client).addOnRecords()) ?? []
-        stored.objects = try? await DirectObjectClient(client: client).readView(
-          of: stored.addOns.flatMap(\.deployments).map(\.key),
-          below: [Kind.persistentVolume, .node].map {
-            DirectObjectClient.keyPrefix(of: $0, in: nil)
-          })
-      }
-      guard plan.membership != nil else { return stored }
-      let hosts = try records.allHosts(with: HostMembershipHistory(in: directory)).hosts.filter {
-        $0.name != plan.hostName
-      }
-      stored.hosts = hosts
-      // A worker node may read only its own keys.
-      let names = hosts.filter { plan.roles.isServer && $0.roles.contains(.node) }.map(\.name)
-      let nodes = try await names.concurrentMap { try? await Self.readNode($0, client) }
-      for case let node? in nodes { stored.nodes[node.name] = node }
-      return stored
-    }
-  }
+  // MARK: - The API virtual IP
 
-  private static func readNode(_ name: String, _ client: StoreClient) async throws -> NodeHealth {
-    let keys = NodeStoreKeys(node: name)
-    let entries = [try await client.get(keys.heartbeat), try await client.get(keys.actualNode)]
-    return NodeHealth(name, entries: entries.compactMap(\.self))
-  }
-
-  /// Checks that the API virtual IP responds. Any HTTP status counts, because each host checks the
-  /// readiness of its own API server.
-  private func probeAPIAddress() async -> HealthSnapshot.APIAddress? {
+  /// Any HTTP status counts as a response, because each host checks the readiness of its own API
+  /// server.
+  private func checkAPIAddress() async -> (address: String, responds: Bool)? {
     guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
-    let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop)
-      .status(of: "/livez", at: address, timeout: ClusterStatus.timeout + .seconds(1))
-    return HealthSnapshot.APIAddress(address: "\(address)", responds: status != nil)
+    let timeout = ClusterStatus.timeout + .seconds(1)
+    return ("\(address)", await status(of: "/livez", at: address, timeout: timeout) != nil)
+  }
+
+  /// Returns the status of a health request, or nil unless a server of this cluster responds.
+  func status(of path: String, at address: IPv4Address, timeout: Duration) async -> StatusCode? {
+    func status(as credentials: TLSCredentials?) async -> StatusCode? {
+      var tls = TLSSettings.client(
+        credentials, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
+      tls.ignoresDates = true
+      let url = "https://\(address):\(HostMembership.apiPort)\(path)"
+      let client = try? HTTPClient(loop: loop, settings: ChannelSettings(tls: TLSContext(tls)))
+      return try? await client?.send("GET", URL(url), timeout: timeout).status
+    }
+    // An expired client certificate would fail the handshake, so it is sent only if the server
+    // rejects anonymous requests.
+    let anonymous = await status(as: nil)
+    guard anonymous?.rawValue == 401 else { return anonymous }
+    return await status(as: directory.credentials("api/kubernetes-admin")) ?? anonymous
   }
 }

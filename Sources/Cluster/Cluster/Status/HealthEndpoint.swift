@@ -52,8 +52,8 @@ struct HealthEndpoint: Sendable {
       guard try isMember(request.peer.identity, plan) else {
         return (.forbidden, ["error": "this request requires the certificate of a current host"])
       }
-      var health = try await HostHealth.readStatusAndHealth(plan, directory: directory, loop: loop)
-        .health
+      let observer = ClusterObserver(plan: plan, directory: directory, loop: loop)
+      var health = try await HostHealth(observer.observeHost(includesCluster: false))
       health.time = Machine.wallTime()
       return (.ok, health.json)
     } catch {

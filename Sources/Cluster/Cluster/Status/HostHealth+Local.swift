@@ -10,35 +10,19 @@ import NodeAgent
 
 /// Observes the health of the local host.
 extension HostHealth {
-  /// A process is crash looping if it has at least `restarts` and has run for less than `seconds`.
-  private static let crashLoop: (restarts: Int64, seconds: Int64) = (5, 10)
-
-  /// Observes this host. It first waits briefly for a planned restart, which is not a fault.
-  static func readStatusAndHealth(
-    _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
-  ) async throws -> (status: ClusterStatus, health: HostHealth) {
-    // Take the lock only if its file exists, because the file cannot be created on a full disk.
-    let shell = HostShell(directory, loop: loop)
-    if plan.membership != nil, Files.exists(directory.replacementLock) {
-      try await shell.run(.awaitReplacement(within: ClusterStatus.timeout))
-    }
-    let status = try await ClusterStatus.read(plan, directory: directory, loop: loop)
-    extendLifetime(shell)
-    return (status, try HostHealth(status, plan: plan, directory: directory))
-  }
-
-  private init(_ status: ClusterStatus, plan: ClusterPlan, directory: ClusterDirectory) throws {
+  init(_ status: ClusterStatus) throws {
+    let (plan, directory) = (status.plan, status.directory)
     self.init(version: ProductVersion.text, time: Machine.wallTime(), directory: directory.path)
-    uptimeSeconds = status.supervisor.map { HostProcess($0).ageSeconds }
+    uptimeSeconds = status.supervisor?.ageSeconds
     if status.isSupervisorHung { hungSupervisorPID = status.supervisor.map { Int64($0.pid) } }
     if let address = plan.membership?.host.address {
       var kernel = try NetlinkSocket(.route)
       hasAddress = try kernel.addresses(.v4).contains { $0.address == .v4(address) }
     }
-    holdsAPIAddress = status.hostAgent?.holdsAPIAddress == true
+    holdsAPIAddress = status.virtualIP != nil
     encryptsStore = !plan.members.isEmpty && (try? directory.storeKey()) != nil
-    reachesStore = status.reachesStore
-    registration = status.hostAgent?.registration ?? .registered
+    reachesStore = status.stored.records != nil
+    registration = status.registration
     if let host = plan.membership?.host,
       (try? HostMembershipHistory(in: directory))?.removed.contains(host.uid) == true
     {
@@ -46,21 +30,21 @@ extension HostHealth {
     }
     let conflict = try? HostFiles(in: directory).conflict
     (otherCluster, replacedBy) = (conflict?.otherClusterAddress(at: time), conflict?.replacedBy)
-    unreadableKeys = Int64(status.apiServers.map(\.unreadableKeys).max() ?? 0)
-    isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
-    members = status.members.map(\.probe.health)
-    components = Self.components(status, directory)
-    let processes = try ClusterProcesses(directory: directory)
-    let reporters = try components.filter { $0.kind != .member }.map {
-      ($0.name, try processes.process($0.name))
+    unreadableKeys = Int64(status.processes.map(\.faults.unreadableKeys).max() ?? 0)
+    isHistoryFailing = status.processes.contains(where: \.faults.isHistoryFailing)
+    members = status.members.map(\.health)
+    components = status.processes.map {
+      $0.health(
+        restarts: status.supervisor == nil ? 0 : CrashCount(of: $0.name, in: directory).value)
     }
+    let reporters = status.processes.filter { $0.kind != .member }.map { ($0.name, $0.process) }
     for case (let name, let process?) in [(ProcessTable.supervisorName, status.supervisor)]
       + reporters
     {
       problems += ProcessProblemsFile.read(pid: process.pid).map { ComponentProblem($0, of: name) }
     }
     (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
-    nodes = status.nodes.compactMap(\.health)
+    nodes = plan.nodes.compactMap { status.stored.nodes[$0]?.health }
     let paths =
       plan.members.map { directory.dataPath(of: $0.name) } + plan.nodes.map(directory.nodePath)
     // Directories on the same device share one entry.
@@ -81,62 +65,6 @@ extension HostHealth {
       of: plan,
       runningAsRoot: try? PrivilegeDropper.runningAsRootProblem(in: directory, ageSecondsMin: 10))
     inventory = try? HostInventory(of: plan, in: directory)
-  }
-
-  private static func components(_ status: ClusterStatus, _ directory: ClusterDirectory)
-    -> [Component]
-  {
-    func makeComponent(
-      _ name: String, _ kind: Component.Kind, _ process: ProcessStatus?,
-      _ probe: ProcessReadiness = .ready
-    ) -> Component {
-      let restarts = CrashCount(of: name, in: directory).value
-      let isNew = process.map { HostProcess($0).ageSeconds < crashLoop.seconds } ?? true
-      if status.supervisor != nil, restarts >= crashLoop.restarts, isNew {
-        return Component(
-          name: name, kind: kind, state: .crashLooping, detail: "\(restarts) restarts")
-      }
-      guard process != nil else { return Component(name: name, kind: kind, state: .notRunning) }
-      switch probe {
-      case .ready: return Component(name: name, kind: kind)
-      case .notReady(let body):
-        let detail = body.split(byte: "\n").filter { !$0.hasPrefix("[+]") }.joined(separator: "; ")
-        return Component(name: name, kind: kind, state: .notReady, detail: detail)
-      case .unreachable(let reason):
-        return Component(name: name, kind: kind, state: .notResponding, detail: reason)
-      }
-    }
-    var all = status.members.map {
-      makeComponent(
-        $0.plan.name, .member, $0.process,
-        $0.probe.health.failure.map { .unreachable($0) } ?? .ready)
-    }
-    if let hostAgent = status.hostAgent {
-      all.append(makeComponent(HostMembership.hostAgentName, .hostAgent, hostAgent.process))
-    }
-    all += status.apiServers.map { makeComponent($0.plan.name, .apiServer, $0.process, $0.state) }
-    all += status.components.map {
-      let election =
-        $0.ledReconcilers == nil || $0.isCandidate
-        ? ProcessReadiness.ready : .notReady("not in leader election")
-      return makeComponent(
-        $0.plan.name, $0.plan.role == .scheduler ? .scheduler : .controllerManager, $0.process,
-        $0.liveness == .ready ? election : $0.liveness)
-    }
-    all += status.nodes.map { node in
-      let isUnknown = node.health == nil && status.reachesStore
-      return makeComponent(
-        node.name, .nodeAgent, node.process,
-        isUnknown ? .notReady("its keys in the store could not be read") : .ready)
-    }
-    all += (status.network?.daemons ?? []).map { daemon in
-      var result = makeComponent(
-        daemon.name, daemon.isProxy ? .proxy : .dns, daemon.process,
-        daemon.report?.failure.map { .notReady($0) } ?? daemon.readiness)
-      result.problems = daemon.report?.problems ?? []
-      return result
-    }
-    return all + status.addOns.map { makeComponent($0.name, .addOn, $0.process) }
   }
 
   /// Reads the certificates without a lock, because a hung process may hold it.

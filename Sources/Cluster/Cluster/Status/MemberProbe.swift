@@ -9,16 +9,11 @@ struct MemberProbe: Sendable {
   /// The Raft membership as the member knows it, or nil if it did not respond.
   private(set) var memberList: [Member]?
 
-  init(_ member: ClusterPlan.Member, host: String, url: String, _ access: StoreClientFactory) async
-  {
-    await self.init(MemberHealth(name: member.name, host: host, url: url), access)
-  }
-
-  init(_ member: MemberHealth, _ access: StoreClientFactory) async {
-    health = member
+  init(_ name: String, host: String, url: String, _ access: StoreClientFactory) async {
+    health = MemberHealth(name: name, host: host, url: url)
     let client: StoreClient
     do {
-      client = try access.client([member.url], timeout: ClusterStatus.timeout)
+      client = try access.client([url], timeout: ClusterStatus.timeout)
     } catch {
       health.failure = "\(error)"
       return

@@ -7,7 +7,7 @@ public import Objects
 
 /// Provides the findings of `keelson status` to `keelson why`.
 public struct ObjectHealthQuery: Sendable {
-  private let health: ClusterHealth?
+  private var health: ClusterHealth?
 
   /// The kinds of object that a finding can affect.
   public static let kinds: [Kind] = [.node, .pod, .service, .ingress, .persistentVolumeClaim]
@@ -16,10 +16,7 @@ public struct ObjectHealthQuery: Sendable {
   public init(directory: String?, loop: EventLoop) async {
     guard let directory = try? directory.map({ try ClusterDirectory($0) }),
       let plan = try? ClusterPlan.read(directory)
-    else {
-      health = nil
-      return
-    }
+    else { return }
     health = try? await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
   }
 

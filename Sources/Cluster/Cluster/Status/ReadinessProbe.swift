@@ -13,7 +13,9 @@ struct ReadinessProbe: Sendable {
   private let loop: EventLoop
   private var reusesConnection = false
 
-  private static var timeout: Duration { ClusterStatus.timeout }
+  static let timedOut = ProcessReadiness.unreachable("\(HTTPClientError.timedOut)")
+  static let bridgeMissing = ProcessReadiness.unreachable(
+    "the network bridge is missing; run 'keelson up' to recreate it")
 
   init(loop: EventLoop) {
     http = HTTPClient(loop: loop, settings: ChannelSettings())
@@ -69,7 +71,7 @@ struct ReadinessProbe: Sendable {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge, the request would go to the default gateway.
     if let bridge = network.bridge, try bridge.lookUpOwner() != .thisCluster {
-      return .unreachable("the network bridge is missing; run 'keelson up' to recreate it")
+      return Self.bridgeMissing
     }
     return await readiness(at: "http://\(daemon.health)")
   }
@@ -77,18 +79,6 @@ struct ReadinessProbe: Sendable {
   /// Whether a controller manager or scheduler responds at all.
   func liveness(of component: ClusterComponent) async -> ProcessReadiness {
     await readiness(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
-  }
-
-  /// Whether a request times out. A refused connection does not count, because a sidecar may be
-  /// starting, or its user may have chosen another port.
-  func readinessRequestTimesOut(at origin: String) async -> Bool {
-    do {
-      _ = try await get(URL(origin + "/readyz"))
-      return false
-    } catch {
-      if case HTTPClientError.timedOut = error { return true }
-      return false
-    }
   }
 
   private func readiness(at origin: String, path: String = "/readyz") async -> ProcessReadiness {
@@ -102,10 +92,10 @@ struct ReadinessProbe: Sendable {
 
   private func get(_ url: URL) async throws -> HTTPResponse {
     guard reusesConnection, let port = url.effectivePort else {
-      return try await http.send("GET", url, timeout: Self.timeout)
+      return try await http.send("GET", url, timeout: ClusterStatus.timeout)
     }
     let request = HTTPClient.Request("GET", url.target)
     let server = HTTPClient.Server(Endpoint(host: url.host, port: port))
-    return try await http.send(request, to: server, timeout: Self.timeout)
+    return try await http.send(request, to: server, timeout: ClusterStatus.timeout)
   }
 }

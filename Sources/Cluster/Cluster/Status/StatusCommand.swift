@@ -19,7 +19,7 @@ extension Command {
       throw InvalidFlagError("--output: expected text, json or prometheus")
     }
     let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
-      .readStatusAndHealth(localOnly: values.boolean("local"))
+      .observe(localOnly: values.boolean("local"))
     switch format {
     case "json": printOutput(health.json.text(.indented))
     case "prometheus": printOutput(health.metrics, terminator: "")

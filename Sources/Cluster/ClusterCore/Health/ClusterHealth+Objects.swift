@@ -1,10 +1,6 @@
 import Base
 
 extension ClusterHealth {
-  private static let trafficFindingIDs: Set<HealthFinding.ID> = [
-    .podNetworkDown, .servicesDown, .clusterDNSDown,
-  ]
-
   /// Returns the findings that affect an object, for `keelson why`. `kind` is in lowercase, and
   /// `node` is the node of a pod.
   public func findings(about kind: String, namespace: String, name: String, node: String)
@@ -16,7 +12,7 @@ extension ClusterHealth {
     }
     return findings.filter { finding in
       guard finding.severity != .info else { return false }
-      let affectsTraffic = Self.trafficFindingIDs.contains(finding.id)
+      let affectsTraffic = [.podNetworkDown, .servicesDown, .clusterDNSDown].contains(finding.id)
       switch kind {
       case _ where finding.subject == subject: return true
       case "node":

@@ -10,7 +10,7 @@ extension ClusterHealth {
     var summaryRows = [["Store:", storeText]]
     if let largest = store.largest {
       let alarms = store.alarmNames.isEmpty ? "none" : store.alarmNames.joined(separator: ", ")
-      summaryRows += [["Size:", StoreHealth.quotaUsageText(largest)], ["Alarms:", alarms]]
+      summaryRows += [["Size:", largest.quotaUsageText], ["Alarms:", alarms]]
     }
     if let api = snapshot.apiAddress {
       let holders =
@@ -18,7 +18,10 @@ extension ClusterHealth {
       summaryRows.append(["Virtual IP:", "\(api.address), holder \(holders)"])
     }
     if !snapshot.omitsOtherHosts { summaryRows.append(["Backup:", backupText]) }
-    if let testRestoreText { summaryRows.append(["Rehearsal:", testRestoreText]) }
+    if let last = scheduledBackups.compactMap(\.lastTestRestore).max(by: { $0.time < $1.time }) {
+      let age = now.timeText(since: last.time)
+      summaryRows.append(["Rehearsal:", "\(last.outcome.rawValue) \(age) ago: \(last.message)"])
+    }
     let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
     let parts = [
       TextTable.indented.text(summaryRows.map { $0.map(\.printable) }),
@@ -49,10 +52,9 @@ extension ClusterHealth {
 
   private var backupText: String {
     guard snapshot.backups != nil else { return "unknown" }
-    let schedule = scheduledBackups.isEmpty && lastBackup != nil ? "; no scheduled backups" : ""
-    guard let (host, success) = lastBackup else { return "none yet" + schedule }
-    return
-      "\(UnitFormatter.formatDuration(seconds: ageInSeconds(of: success.time))) ago, \(success.location)"
+    guard let (host, success) = lastBackup else { return "none yet" }
+    let schedule = scheduledBackups.isEmpty ? "; no scheduled backups" : ""
+    return "\(now.timeText(since: success.time)) ago, \(success.location)"
       + (isSingleHost ? "" : " (\(host))")
       + (success.omittedVolumes.map { "; incomplete, without \($0.text)" } ?? "") + schedule
       + (scheduledBackups.contains(where: \.needsKeyExport)
@@ -70,12 +72,9 @@ extension ClusterHealth {
     guard let report = host.report else { return start + ["?", "?", "?", "?"] }
     func earliestExpiryText(isCA: Bool) -> String {
       let end = report.certificates.filter { $0.isCA == isCA }.compactMap { $0.lifetime?.end }.min()
-      return end.map {
-        UnitFormatter.formatDuration(seconds: ($0.milliseconds - report.time.milliseconds) / 1000)
-      }
-        ?? "-"
+      return end?.timeText(since: report.time) ?? "-"
     }
-    let offset = host.clockOffsetSeconds - medianClockOffset
+    let offset = clockSkew(of: host)
     return start + [
       report.disks.map(\.availableBytes).min().map(UnitFormatter.formatBytes) ?? "?",
       (offset < 0 ? "-" : "+") + UnitFormatter.formatDuration(seconds: abs(offset)),
@@ -108,7 +107,7 @@ extension ClusterHealth {
     ]
     let backup: JSONValue = [
       "summary": .string(backupText),
-      "ageSeconds": lastBackup.map { ageInSeconds(of: $0.success.time) }.json,
+      "ageSeconds": lastBackup.map { now.seconds(since: $0.success.time) }.json,
       "records": snapshot.backups.json,
     ]
     return [
@@ -119,12 +118,12 @@ extension ClusterHealth {
   }
 
   private func json(of host: ObservedHost) -> JSONValue {
-    let clockOffset = host.report.map { _ in host.clockOffsetSeconds - medianClockOffset }
-    return [
+    [
       "name": .string(host.name), "address": .string(host.address),
       "roles": .string("\(host.roles)"), "status": .string(status(of: host)),
       "version": host.version.json, "nodes": host.nodes.json,
-      "clockOffsetSeconds": clockOffset.json, "report": host.report.json,
+      "clockOffsetSeconds": host.report.map { _ in clockSkew(of: host) }.json,
+      "report": host.report.json,
     ]
   }
 
@@ -154,14 +153,8 @@ extension ClusterHealth {
   }
 
   private static func escapedLabelValue(_ value: String) -> String {
-    let bytes = value.utf8.flatMap { byte -> [UInt8] in
-      switch byte {
-      case UInt8(ascii: "\\"), UInt8(ascii: "\""): [UInt8(ascii: "\\"), byte]
-      case UInt8(ascii: "\n"): Array("\\n".utf8)
-      default: [byte]
-      }
-    }
-    return String(decoding: bytes, as: UTF8.self)
+    value.replacing(bytes: "\\", with: "\\\\").replacing(bytes: "\"", with: "\\\"")
+      .replacing(bytes: "\n", with: "\\n")
   }
 }
 

@@ -7,9 +7,9 @@ public struct ClusterHealth: Sendable {
   public let snapshot: HealthSnapshot
   public let store: StoreHealth
   /// All findings in order, including consequences.
-  public private(set) var allFindings: [HealthFinding] = []
+  public internal(set) var allFindings: [HealthFinding] = []
   /// The clock offset of the median host, which counts as the correct time.
-  let medianClockOffset: Int64
+  private let medianClockOffset: Int64
 
   public init(_ snapshot: HealthSnapshot) {
     var snapshot = snapshot
@@ -36,28 +36,24 @@ public struct ClusterHealth: Sendable {
     // With an even number of hosts, use the middle value that is closer to the local clock.
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
     medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
-    let hostFindings = snapshot.hosts.flatMap { HostHealthCheck(host: $0, cluster: self).findings }
-    let sidecarFindings = snapshot.failedSidecars.map {
-      HealthFinding(
-        $0.finding, subject: $0.name, "the sidecar \($0.name) is \($0.state.rawValue)",
-        fix: $0.state == .unknown
-          ? "its keys in the store could not be read; run 'keelson status' again"
-          : ($0.state == .notResponding ? "stop it, then " : "")
-            + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
-    }
-    allFindings = HealthFinding.sortedCausesFirst(
-      hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
-        + untestedNetworkFindings + dataFindings)
-    // A host that was removed and is stopped knows nothing else about the cluster's state.
-    if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
-      allFindings = allFindings.filter { $0.id == .hostRemoved && $0.host == local.name }
-    }
-    if let local, let address = local.report?.replacedBy, local.report?.uptimeSeconds == nil {
-      let error = LifecycleError.hostReplaced(by: address)
-      allFindings = [
-        HealthFinding(.hostReplaced, host: local.name, error.message, fix: error.advice)
-      ]
+
+    allFindings = snapshot.hosts.flatMap { HostHealthCheck(of: $0, in: self).findings }
+    checkStore()
+    checkVersions()
+    checkAPIAddress()
+    checkBackups()
+    checkSidecars()
+    checkAddOns()
+    checkReportedProblems()
+    checkData()
+    allFindings = HealthFinding.sortedCausesFirst(allFindings)
+    // A stopped host that was removed or replaced knows nothing else about the cluster's state.
+    guard let local, let report = local.report, report.uptimeSeconds == nil else { return }
+    if let error = report.replacedBy.map({ LifecycleError.hostReplaced(by: $0) }) {
+      allFindings = []
+      add(.hostReplaced, host: local.name, error.message, fix: error.advice)
+    } else if report.registration == .removed {
+      allFindings.removeAll { $0.id != .hostRemoved || $0.host != local.name }
     }
   }
 
@@ -74,126 +70,133 @@ public struct ClusterHealth: Sendable {
     WallTime(milliseconds: (local?.report?.time.milliseconds ?? 0) + medianClockOffset * 1000)
   }
 
-  private var untestedNetworkFindings: [HealthFinding] {
-    guard snapshot.usesCNIPlugins else { return [] }
-    return [
-      HealthFinding(
-        .podNetworkNotTested, severity: .info,
-        "the pod network is not tested, because CNI plugins provide it",
-        fix: "use the plugin's own monitoring, or test a connection with 'keelson net check'")
-    ]
+  func host(named name: String) -> ObservedHost? { snapshot.hosts.first { $0.name == name } }
+
+  /// The seconds by which a host's clock is ahead of the correct time.
+  func clockSkew(of host: ObservedHost) -> Int64 { host.clockOffsetSeconds - medianClockOffset }
+
+  /// Returns " on NAME", unless the cluster has only one host.
+  func onHost(_ host: ObservedHost) -> String { isSingleHost ? "" : " on \(host.name)" }
+
+  func restartAdvice(_ process: String, on host: ObservedHost) -> String {
+    let log = (host.report.map { $0.directory + "/" } ?? "") + "logs/\(process).log"
+    return "fix the error in \(log)\(onHost(host)), then run '\(snapshot.startCommand)'"
+      + (isSingleHost ? "" : " there")
+  }
+
+  mutating func add(
+    _ id: HealthFinding.ID, severity: HealthFinding.Severity = .warning, host: String = "",
+    subject: String = "", _ message: String, fix: String
+  ) {
+    allFindings.append(
+      HealthFinding(id, severity: severity, host: host, subject: subject, message, fix: fix))
+  }
+
+  private mutating func checkSidecars() {
+    for sidecar in snapshot.failedSidecars {
+      add(
+        sidecar.finding, subject: sidecar.name,
+        "the sidecar \(sidecar.name) is \(sidecar.state.rawValue)",
+        fix: sidecar.state == .unknown
+          ? "its keys in the store could not be read; run 'keelson status' again"
+          : (sidecar.state == .notResponding ? "stop it, then " : "")
+            + "run 'keelson \(sidecar.command)', or remove all sidecars with 'keelson store down'")
+    }
   }
 
   // MARK: - The store
 
-  private var memberFindings: [HealthFinding] {
-    zip(snapshot.members, store.members).compactMap { direct, member in
-      let host = snapshot.hosts.first { $0.name == member.host }
-      guard host?.isJoining != true || member.isVoter else { return nil }
-      if let failure = member.failure {
-        let process = host?.report?.components.first { $0.name == member.name }
-        let state = process.flatMap { $0.state == .ready ? nil : $0.stateText }
-        return HealthFinding(
-          .memberDown, host: member.host, subject: member.name,
-          "store member \(member.name) \(state ?? "does not respond: \(failure)")" + toleranceText,
-          fix: host.map { HostHealthCheck(host: $0, cluster: self).restartAdvice(member.name) }
-            ?? "start the member, or remove it with 'keelson store member remove'")
-      }
-      if member.isDiskStalled {
-        return HealthFinding(
-          .memberDown, host: member.host, subject: member.name,
-          "the disk of store member \(member.name) is not responding" + toleranceText,
-          fix: "check the disk of \(member.host) and its kernel log; the member recovers by itself "
-            + "when the disk does")
-      }
-      if !member.servesReads, member.isVoter, store.hasQuorum != false {
-        return HealthFinding(
-          .memberIsolated, host: member.host, subject: member.name,
-          "store member \(member.name) is running, but has no connection to a leader"
-            + toleranceText,
-          fix: "check that the other members are running, and that TCP port 2380 is open between "
-            + "\(member.host) and the other store hosts in both directions")
-      }
-      let isSlow = host?.report?.isOverloaded == true && direct.failure == MemberHealth.slowResponse
-      guard direct.failure != nil, !isSlow, let local, local.report?.reachesStore == true else {
-        return nil
-      }
-      return HealthFinding(
+  private mutating func checkStore() {
+    for (direct, member) in zip(snapshot.members, store.members) { check(member, seenAs: direct) }
+    allFindings += store.alarms + store.quota
+    // A stopped single-host cluster needs no further explanation.
+    guard store.hasQuorum == false, !isSingleHost || local?.report?.uptimeSeconds != nil else {
+      return
+    }
+    let responding = store.members.count { $0.isVoter && $0.failure == nil }
+    let lostMajority =
+      "if a majority is permanently lost, but one member has its data, follow 'keelson help "
+      + "troubleshooting'\n"
+    let lostAll =
+      "if no member has its data, run 'keelson restore FILE'; see 'keelson help backups'"
+    add(
+      .noQuorum, severity: .critical,
+      "the store has no quorum and no leader: \(responding) of \(store.voterCount) members "
+        + "respond, and \(store.majority) must be connected; running pods keep running",
+      fix: responding >= store.majority
+        ? "open TCP port 2380 between the store hosts, and check the members' logs and disks"
+        : "start the failed members; if they are running, check this host's network\n"
+          + (store.voterCount > 1 ? lostMajority : "") + (responding == 0 ? lostAll : ""))
+  }
+
+  /// `direct` is the result of the local host's own query.
+  private mutating func check(_ member: MemberHealth, seenAs direct: MemberHealth) {
+    let host = host(named: member.host)
+    guard host?.isJoining != true || member.isVoter else { return }
+    let isSlow = host?.report?.isOverloaded == true && direct.failure == MemberHealth.slowResponse
+    if let failure = member.failure {
+      let process = host?.report?.components.first { $0.name == member.name }
+      let state = process?.problemText ?? "does not respond: \(failure)"
+      add(
+        .memberDown, host: member.host, subject: member.name,
+        "store member \(member.name) \(state)" + store.toleranceText,
+        fix: host.map { restartAdvice(member.name, on: $0) }
+          ?? "start the member, or remove it with 'keelson store member remove'")
+    } else if member.isDiskStalled {
+      add(
+        .memberDown, severity: store.isBlockedByDisks ? .critical : .warning, host: member.host,
+        subject: member.name,
+        "the disk of store member \(member.name) is not responding" + store.toleranceText,
+        fix: "check the disk of \(member.host) and its kernel log; the member recovers by itself "
+          + "when the disk does")
+    } else if !member.servesReads, member.isVoter, store.hasQuorum != false {
+      add(
+        .memberIsolated, host: member.host, subject: member.name,
+        "store member \(member.name) is running, but has no connection to a leader"
+          + store.toleranceText,
+        fix: "check that the other members are running, and that TCP port 2380 is open between "
+          + "\(member.host) and the other store hosts in both directions")
+    } else if direct.failure != nil, !isSlow, let local, local.report?.reachesStore == true {
+      add(
         .storeUnreachable, host: local.name, subject: member.name,
         "\(local.name) cannot reach store member \(member.name), which is running",
         fix: "check the network and the firewalls between \(local.name) and \(direct.url)")
     }
   }
 
-  /// The text to append to the message about a failed member. It is empty unless one more failure
-  /// would lose quorum.
-  var toleranceText: String {
-    store.hasQuorum == true && store.failureTolerance == 0
-      ? "; the store loses quorum if one more member fails" : ""
-  }
-
-  private var quorumFindings: [HealthFinding] {
-    guard store.hasQuorum == false else { return [] }
-    // A stopped single-host cluster needs no further explanation.
-    if isSingleHost, local?.report?.uptimeSeconds == nil { return [] }
-    let responding = store.members.count { $0.isVoter && $0.failure == nil }
-    let required = store.voterCount / 2 + 1
-    let lostMajority =
-      "if a majority is permanently lost, but one member has its data, follow 'keelson help "
-      + "troubleshooting'\n"
-    let lostAll =
-      "if no member has its data, run 'keelson restore FILE'; see 'keelson help backups'"
-    let fix =
-      responding >= required
-      ? "open TCP port 2380 between the store hosts, and check the members' logs and disks"
-      : "start the failed members; if they are running, check this host's network\n"
-        + (store.voterCount > 1 ? lostMajority : "")
-        + (responding == 0 ? lostAll : "")
-    return [
-      HealthFinding(
-        .noQuorum, severity: .critical,
-        "the store has no quorum and no leader: \(responding) of \(store.voterCount) members "
-          + "respond, and \(required) must be connected; running pods keep running", fix: fix)
-    ]
-  }
-
   // MARK: - Versions
 
-  private var versionFindings: [HealthFinding] {
-    let known = snapshot.hosts.compactMap { host in host.version.map { (host: host, version: $0) } }
-    let versions = Set(known.map(\.version)).sorted(by: VersionSkew.isOlder)
-    guard versions.count > 1 else { return [] }
-    let controlPlane = Set(known.filter { $0.host.roles.contains(.controlPlane) }.map(\.version))
-      .sorted(by: VersionSkew.isOlder)
-    let unsupported = known.compactMap { host, version -> HealthFinding? in
+  private mutating func checkVersions() {
+    let versions = Set(snapshot.hosts.compactMap(\.version)).sorted(by: VersionSkew.isOlder)
+    guard versions.count > 1 else { return }
+    let controlPlane = versions.filter { version in
+      snapshot.hosts.contains { $0.roles.contains(.controlPlane) && $0.version == version }
+    }
+    for host in snapshot.hosts {
+      guard let version = host.version else { continue }
       // If two servers are incompatible, report the older one, because it must be upgraded.
       let others = controlPlane.filter { !host.roles.isServer || VersionSkew.isOlder(version, $0) }
       let tooNew = host.roles.contains(.controlPlane) ? [] : controlPlane.prefix(1)
       let other = (others + tooNew).last {
         VersionSkew.skewViolation(to: version, roles: host.roles, controlPlane: $0) != nil
       }
-      guard let other else { return nil }
-      let fix =
-        if [version, other].contains(where: VersionSkew.isTooOld) {
-          VersionSkew.offlineUpgradeAdvice
-        } else if VersionSkew.isOlder(version, other) {
-          "install a newer version on \(host.name), and run 'keelson upgrade' there"
-        } else {
-          "upgrade the control plane hosts, or roll back \(host.name): 'keelson help upgrades'"
-        }
-      return HealthFinding(
+      guard let other else { continue }
+      let upgrade =
+        VersionSkew.isOlder(version, other)
+        ? "install a newer version on \(host.name), and run 'keelson upgrade' there"
+        : "upgrade the control plane hosts, or roll back \(host.name): 'keelson help upgrades'"
+      add(
         .versionSkew, host: host.name,
         "\(host.name) has version \(version), which is not supported with control plane version "
           + other,
-        fix: fix)
+        fix: [version, other].contains(where: VersionSkew.isTooOld)
+          ? VersionSkew.offlineUpgradeAdvice : upgrade)
     }
-    guard unsupported.isEmpty else { return unsupported }
-    return [
-      HealthFinding(
-        .versionsDiffer, severity: .info,
-        "the hosts run the versions \(versions.joined(separator: ", "))",
-        fix: "to finish an upgrade, run 'keelson upgrade' on the remaining hosts")
-    ]
+    guard !allFindings.contains(where: { $0.id == .versionSkew }) else { return }
+    add(
+      .versionsDiffer, severity: .info,
+      "the hosts run the versions \(versions.joined(separator: ", "))",
+      fix: "to finish an upgrade, run 'keelson upgrade' on the remaining hosts")
   }
 
   // MARK: - The API virtual IP
@@ -202,29 +205,24 @@ public struct ClusterHealth: Sendable {
     snapshot.hosts.filter { $0.report?.holdsAPIAddress == true }.map(\.name)
   }
 
-  private var apiAddressFindings: [HealthFinding] {
-    guard let api = snapshot.apiAddress else { return [] }
+  private mutating func checkAPIAddress() {
+    guard let (address, responds) = snapshot.apiAddress else { return }
     let holders = apiAddressHolders.joined(separator: ", ")
     if apiAddressHolders.count > 1 {
-      return [
-        HealthFinding(
-          .apiAddressConflict, "the API virtual IP \(api.address) is on several hosts: \(holders)",
-          fix: "open UDP port 6444 between the control plane hosts")
-      ]
+      return add(
+        .apiAddressConflict, "the API virtual IP \(address) is on several hosts: \(holders)",
+        fix: "open UDP port 6444 between the control plane hosts")
     }
-    guard !api.responds else { return [] }
     // A host that has lost its own address cannot check the virtual IP.
-    if local?.report?.hasAddress == false { return [] }
-    return [
-      HealthFinding(
-        .apiAddressDown, severity: .critical,
-        "the API virtual IP \(api.address) does not respond; "
-          + (holders.isEmpty ? "no reachable host holds it" : "it is on \(holders)"),
-        fix: holders.isEmpty
-          ? "a control plane host takes the address when its host agent, its API server and the "
-            + "store work; fix these first"
-          : "check that the network delivers ARP and TCP port 6443 for this address, and that no "
-            + "other machine uses it")
-    ]
+    guard !responds, local?.report?.hasAddress != false else { return }
+    add(
+      .apiAddressDown, severity: .critical,
+      "the API virtual IP \(address) does not respond; "
+        + (holders.isEmpty ? "no reachable host holds it" : "it is on \(holders)"),
+      fix: holders.isEmpty
+        ? "a control plane host takes the address when its host agent, its API server and the "
+          + "store work; fix these first"
+        : "check that the network delivers ARP and TCP port 6443 for this address, and that no "
+          + "other machine uses it")
   }
 }

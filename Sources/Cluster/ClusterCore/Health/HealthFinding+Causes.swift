@@ -27,12 +27,11 @@ extension HealthFinding {
     .nodeAgentDown, .proxyDown, .dnsDown, .addOnDown, .nodeNotReady, .networkProblem,
     .backupFailed, .hostJoining, .servicesDown, .componentProblem,
   ]
-  private static let memberFindingIDs: Set<ID> = [.memberDown, .memberIsolated]
 
   private func isCauseOf(_ effect: HealthFinding) -> Bool {
     let isSameHost = !host.isEmpty && host == effect.host
     let isProcess = Self.processFindingIDs.contains(effect.id)
-    let isMember = Self.memberFindingIDs.contains(effect.id)
+    let isProcessOrMember = isProcess || [.memberDown, .memberIsolated].contains(effect.id)
     let isTraffic = [.podNetworkDown, .clusterDNSDown, .servicesDown, .ingressDown].contains(
       effect.id)
     if effect.id == .backendUnreachable {
@@ -42,18 +41,17 @@ extension HealthFinding {
     case .hostRemoved, .addressChanged, .hostUnreachable, .hostStopped:
       // A host that is down also causes other nodes to report missing routes to it and to its API
       // server.
-      return isSameHost && (isProcess || isMember || isTraffic)
+      return isSameHost && (isProcessOrMember || isTraffic)
         || [.networkProblem, .servicesDown].contains(effect.id)
     // While the supervisor is hung, failed processes are not restarted.
-    case .supervisorHung: return isSameHost && (isProcess || isMember)
-    case .diskReadOnly: return isSameHost && (isProcess || isMember || effect.id == .diskFull)
+    case .supervisorHung, .certificateInvalid: return isSameHost && isProcessOrMember
+    case .diskReadOnly: return isSameHost && (isProcessOrMember || effect.id == .diskFull)
     case .diskFull:
       let isDiskPressure = effect.id == .nodePressure && effect.subject.hasSuffix("/DiskPressure")
-      return isSameHost && (isProcess || isMember || isDiskPressure)
+      return isSameHost && (isProcessOrMember || isDiskPressure)
     case .clockSkew:
-      return isSameHost && [.certificateInvalid, .certificateExpiring].contains(effect.id)
-        || isSameHost && (isProcess || isMember)
-    case .certificateInvalid: return isSameHost && (isProcess || isMember)
+      let isCertificate = [.certificateInvalid, .certificateExpiring].contains(effect.id)
+      return isSameHost && (isProcessOrMember || isCertificate)
     case .memberDown, .memberIsolated:
       return effect.id == .noQuorum || isSameHost && effect.id == .storeUnreachable
     case .noQuorum: return isProcess || effect.id == .apiAddressDown

@@ -11,7 +11,7 @@ public struct HealthSnapshot: Sendable {
   /// The backup status of each host, or nil if it could not be read.
   public var backups: [HostBackupStatus]?
   /// Nil if the cluster has no API virtual IP, or if it was not checked.
-  public var apiAddress: APIAddress?
+  public var apiAddress: (address: String, responds: Bool)?
   public var omitsOtherHosts = false
   public var startCommand = "keelson up"
   /// The components that run as separate processes next to `keelson store up`, and exited or hang.
@@ -49,15 +49,6 @@ public struct HealthSnapshot: Sendable {
     self.hosts = hosts
   }
 
-  public struct APIAddress: Sendable {
-    public let address: String
-    public let responds: Bool
-
-    public init(address: String, responds: Bool) {
-      self.address = address
-      self.responds = responds
-    }
-  }
 }
 
 /// One host, as seen from the local host.
@@ -103,7 +94,6 @@ public struct ObservedHost: Sendable {
   /// can only reduce the result, so a slow host is never mistaken for one with a wrong clock.
   public mutating func setClockOffset(sent: WallTime, received: WallTime) {
     guard let time = report?.time else { return }
-    let nearest = min(max(time, sent), received)
-    clockOffsetSeconds = (time.milliseconds - nearest.milliseconds) / 1000
+    clockOffsetSeconds = time.seconds(since: min(max(time, sent), received))
   }
 }

@@ -1,9 +1,10 @@
 public import Base
 import EtcdAPI
+public import JSON
 import NodeAgentCore
 
 /// The health that a host observes locally. The host agent serves it to the other hosts.
-public struct HostHealth: Hashable, Sendable {
+public struct HostHealth: Hashable, JSONRecord {
   public var version: String
   /// The host's clock at the end of the observation.
   public var time: WallTime
@@ -45,12 +46,51 @@ public struct HostHealth: Hashable, Sendable {
     self.directory = directory
   }
 
-  public struct ComponentProblem: Hashable, Sendable {
+  public static var jsonDefaults: Self {
+    var health = HostHealth(version: "", time: WallTime(milliseconds: 0), directory: "")
+    (health.hasAddress, health.reachesStore, health.registration) = (false, false, .missing)
+    return health
+  }
+
+  public static let jsonMembers: Members = [
+    .required("version", \.version), .required("time", \.time), .optional("directory", \.directory),
+    .optional("uptimeSeconds", \.uptimeSeconds) { $0.map(nonNegative) },
+    .optional("hasAddress", \.hasAddress),
+    .optional("hungSupervisorPID", \.hungSupervisorPID) { $0.flatMap { $0 > 0 ? $0 : nil } },
+    .optional("holdsAPIAddress", \.holdsAPIAddress), .optional("reachesStore", \.reachesStore),
+    .optional("registration", \.registration),
+    .optional("unreadableKeys", \.unreadableKeys, check: nonNegative),
+    .optional("isHistoryFailing", \.isHistoryFailing), .optional("encryptsStore", \.encryptsStore),
+    .optional("otherCluster", \.otherCluster), .optional("hasTestPods", \.hasTestPods),
+    .optional("isOverloaded", \.isOverloaded), .optional("problems", \.problems),
+    .optional("degradations", \.degradations), .optional("inventory", \.inventory),
+    .strictList("members", \.members), .strictList("components", \.components),
+    .strictList("nodes", \.nodes), .strictList("disks", \.disks),
+    .strictList("certificates", \.certificates),
+  ]
+
+  public struct ComponentProblem: Hashable, JSONRepresentable {
     public let component: String
     public let problem: OperationalProblem
 
     public init(_ problem: OperationalProblem, of component: String) {
       (self.component, self.problem) = (component, problem)
+    }
+
+    /// An unknown kind from a newer release is treated as `other`.
+    public static func decode(_ json: JSONValue) -> Self? {
+      func stringField(_ name: String) -> String { json[name]?.string ?? "" }
+      let kind = OperationalProblem.Kind(rawValue: stringField("kind")) ?? .other
+      let problem = OperationalProblem(
+        kind, subject: stringField("subject"), stringField("message"), fix: stringField("fix"))
+      return Self(problem, of: stringField("component"))
+    }
+
+    public var json: JSONValue {
+      [
+        "component": component.json, "kind": problem.kind.rawValue.json,
+        "subject": problem.subject.json, "message": problem.message.json, "fix": problem.fix.json,
+      ]
     }
   }
 
@@ -58,12 +98,12 @@ public struct HostHealth: Hashable, Sendable {
     case registered, missing, removed
   }
 
-  public struct Component: Hashable, Sendable {
+  public struct Component: Hashable, JSONRecord {
     public internal(set) var name: String
     public internal(set) var kind: Kind
-    public var state: State
+    public var state = State.ready
     /// The reason for a state other than `ready`.
-    public var detail: String
+    public var detail = ""
     /// Faults that leave the rest of the component working, such as a missing route.
     public var problems: [String] = []
 
@@ -75,16 +115,17 @@ public struct HostHealth: Hashable, Sendable {
       case ready, notReady, notResponding, notRunning, crashLooping
     }
 
-    public init(name: String, kind: Kind, state: State = .ready, detail: String = "") {
-      self.name = name
-      self.kind = kind
-      self.state = state
-      self.detail = detail
-    }
+    /// An unknown kind from a newer release is treated as an add-on, and an unknown state as not
+    /// ready.
+    public static let jsonDefaults = Self(name: "", kind: .addOn, state: .notReady)
+    public static let jsonMembers: Members = [
+      .required("name", \.name), .optional("kind", \.kind), .optional("state", \.state),
+      .optional("detail", \.detail), .strictList("problems", \.problems).ignoringErrors,
+    ]
   }
 
   /// A file system that holds cluster data.
-  public struct Disk: Hashable, Sendable {
+  public struct Disk: Hashable, JSONRecord {
     public internal(set) var path: String
     public internal(set) var totalBytes: Int64
     public internal(set) var availableBytes: Int64
@@ -98,22 +139,40 @@ public struct HostHealth: Hashable, Sendable {
       self.availableBytes = availableBytes
     }
 
+    public static let jsonDefaults = Self(path: "", totalBytes: 0, availableBytes: 0)
+    public static let jsonMembers: Members = [
+      .required("path", \.path), .required("totalBytes", \.totalBytes, check: nonNegative),
+      .required("availableBytes", \.availableBytes, check: nonNegative),
+      .optional("lacksInodes", \.lacksInodes), .optional("failure", \.failure),
+    ]
+
     /// Whether the store and the other components may be unable to write.
     public var isFull: Bool { availableBytes < min(totalBytes / 100, 64 << 20) }
     /// Whether the free space is below twice the default eviction threshold.
     public var isAlmostFull: Bool { availableBytes < min(totalBytes / 10, 1 << 30) }
   }
 
-  public struct Certificate: Hashable, Sendable {
-    public let name: String
-    public let isCA: Bool
-    /// Nil if the certificate is missing or damaged.
-    public let lifetime: CertificateLifetime?
+  public struct Certificate: Hashable, JSONRecord {
+    private(set) var name: String
+    private(set) var isCA: Bool
+    private var start: WallTime?
+    private var end: WallTime?
 
     public init(name: String, isCA: Bool, lifetime: CertificateLifetime?) {
       self.name = name
       self.isCA = isCA
-      self.lifetime = lifetime
+      (start, end) = (lifetime?.start, lifetime?.end)
+    }
+
+    public static let jsonDefaults = Self(name: "", isCA: false, lifetime: nil)
+    public static let jsonMembers: Members = [
+      .required("name", \.name), .optional("isCA", \.isCA), .optional("issued", \.start),
+      .optional("expires", \.end),
+    ]
+
+    /// Nil if the certificate is missing or damaged.
+    var lifetime: CertificateLifetime? {
+      start.flatMap { start in end.map { CertificateLifetime(start: start, end: $0) } }
     }
   }
 
@@ -146,7 +205,7 @@ public struct HostHealth: Hashable, Sendable {
 }
 
 /// The state of one store member, as the member itself reports it.
-public struct MemberHealth: Hashable, Sendable {
+public struct MemberHealth: Hashable, JSONRecord {
   public internal(set) var name: String
   public internal(set) var host: String
   public internal(set) var url: String
@@ -173,7 +232,23 @@ public struct MemberHealth: Hashable, Sendable {
     self.url = url
   }
 
-  public var isDiskStalled: Bool { errors.contains(EtcdStatus.diskStalled.text) }
+  public static var jsonDefaults: Self {
+    var member = MemberHealth(name: "", host: "", url: "")
+    member.isVoter = false
+    return member
+  }
+
+  public static let jsonMembers: Members = [
+    .required("name", \.name), .optional("host", \.host), .optional("url", \.url),
+    .optional("id", \.id), .optional("failure", \.failure), .optional("servesReads", \.servesReads),
+    .optional("isVoter", \.isVoter), .optional("isLeader", \.isLeader),
+    .optional("revision", \.revision, check: nonNegative),
+    .optional("sizeBytes", \.sizeBytes, check: nonNegative),
+    .optional("quotaBytes", \.quotaBytes, check: nonNegative),
+    .strictList("errors", \.errors).ignoringErrors,
+  ]
+
+  var isDiskStalled: Bool { errors.contains(EtcdStatus.diskStalled.text) }
 
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
   var alarms: [(name: String, member: String)] {
@@ -187,7 +262,7 @@ public struct MemberHealth: Hashable, Sendable {
 }
 
 /// The state of one node, as its agent last wrote it to the store.
-public struct NodeHealth: Hashable, Sendable {
+public struct NodeHealth: Hashable, JSONRecord {
   public internal(set) var name: String
   public var hasHeartbeat: Bool
   public var notReady: String?
@@ -200,8 +275,13 @@ public struct NodeHealth: Hashable, Sendable {
   /// The agent's Keelson version, or "" if it has not reported one.
   public var version = ""
 
-  public init(name: String, hasHeartbeat: Bool) {
-    self.name = name
-    self.hasHeartbeat = hasHeartbeat
-  }
+  public static let jsonDefaults = NodeHealth(name: "", hasHeartbeat: false)
+  public static let jsonMembers: Members = [
+    .required("name", \.name), .optional("hasHeartbeat", \.hasHeartbeat),
+    .optional("notReady", \.notReady), .optional("isShuttingDown", \.isShuttingDown),
+    .optional("containerFailure", \.containerFailure),
+    .strictList("pressures", \.pressures).ignoringErrors, .optional("version", \.version),
+  ]
 }
+
+private func nonNegative(_ number: Int64) -> Int64 { max(0, number) }

@@ -27,36 +27,45 @@ public struct StoreHealth: Sendable {
   /// Whether there is no quorum although a majority of the members is running.
   public var mayBeElecting: Bool {
     let running = members.filter { $0.failure == nil || $0.failure == MemberHealth.slowResponse }
-    return hasQuorum == false && running.count(where: \.isVoter) > voterCount / 2
+    return hasQuorum == false && running.count(where: \.isVoter) >= majority
   }
 
   var voterCount: Int { members.count(where: \.isVoter) }
-  var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads } }
+  var majority: Int { voterCount / 2 + 1 }
+  /// A member whose disk hangs may still serve reads, but it cannot acknowledge a write.
+  var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads && !$0.isDiskStalled } }
   /// A partitioned leader briefly still claims leadership, so the leader must also serve reads.
   var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
   var largest: MemberHealth? {
-    members.filter { $0.failure == nil }.max {
-      Self.quotaUsedPercent($0) < Self.quotaUsedPercent($1)
-    }
+    members.filter { $0.failure == nil }.max { $0.quotaUsedPercent < $1.quotaUsedPercent }
   }
   var alarmNames: [String] { Set(members.flatMap(\.alarms).map(\.name)).sorted() }
 
   /// How many more voting members can fail without a loss of quorum; nil if that is unknown.
   public var failureTolerance: Int? {
-    isComplete ? max(0, healthyVoterCount - (voterCount / 2 + 1)) : nil
+    isComplete ? max(0, healthyVoterCount - majority) : nil
   }
 
-  static func quotaUsedPercent(_ member: MemberHealth) -> Int64 {
-    guard member.quotaBytes > 0 else { return 0 }
-    return Int64(min(1e6, 100 * Double(member.sizeBytes) / Double(member.quotaBytes)))
+  /// Whether hung disks leave too few members to commit a write.
+  var isBlockedByDisks: Bool {
+    let running = members.filter { $0.isVoter && $0.failure == nil }
+    return isComplete && running.contains(where: \.isDiskStalled)
+      && running.count { !$0.isDiskStalled } < majority
   }
 
-  static func quotaUsageText(_ member: MemberHealth) -> String {
-    "\(UnitFormatter.formatBytes(member.sizeBytes)) of \(UnitFormatter.formatBytes(member.quotaBytes)) (\(quotaUsedPercent(member))%)"
+  /// The text to append to the message about a failed member. It is empty while the store tolerates
+  /// another failure.
+  var toleranceText: String {
+    guard hasQuorum == true, failureTolerance == 0 else { return "" }
+    return isBlockedByDisks
+      ? "; the store cannot accept writes" : "; the store loses quorum if one more member fails"
   }
+
+  /// The active alarms, each with its fix.
+  public var alarmsText: String { alarms.map { "\n" + $0.text }.joined() }
 
   /// The findings for the store's active alarms, which are known even without a quorum.
-  public var alarms: [HealthFinding] {
+  var alarms: [HealthFinding] {
     var seen: Set<[String]> = []
     return members.flatMap(\.alarms).compactMap { name, id in
       guard seen.insert(name == "NOSPACE" ? [name] : [name, id]).inserted else { return nil }
@@ -80,20 +89,20 @@ public struct StoreHealth: Sendable {
   }
 
   var quota: [HealthFinding] {
-    guard let largest, Self.quotaUsedPercent(largest) >= Self.warningPercent else { return [] }
+    guard let largest, largest.quotaUsedPercent >= Self.warningPercent else { return [] }
     return [
       HealthFinding(
         .storeAlmostFull,
-        "the store uses \(Self.quotaUsageText(largest)), and rejects writes at its quota",
+        "the store uses \(largest.quotaUsageText), and rejects writes at its quota",
         fix: noSpaceAdvice(largest))
     ]
   }
 
   private func noSpaceFinding(_ member: MemberHealth) -> HealthFinding {
-    let isBelowThreshold = Self.quotaUsedPercent(member) < Self.alarmClearPercent
+    let isBelowThreshold = member.quotaUsedPercent < Self.alarmClearPercent
     return HealthFinding(
       .noSpaceAlarm, severity: .critical,
-      "alarm NOSPACE: the store uses \(Self.quotaUsageText(member)); objects cannot be created or changed",
+      "alarm NOSPACE: the store uses \(member.quotaUsageText); objects cannot be created or changed",
       fix: isBelowThreshold
         ? "the alarm clears by itself once the largest request fits; to clear it now, run "
           + "'keelson store alarm disarm'"
@@ -117,6 +126,14 @@ public struct StoreHealth: Sendable {
 }
 
 extension MemberHealth {
+  fileprivate var quotaUsedPercent: Int64 {
+    quotaBytes > 0 ? Int64(min(1e6, 100 * Double(sizeBytes) / Double(quotaBytes))) : 0
+  }
+
+  var quotaUsageText: String {
+    UnitFormatter.formatUsage(sizeBytes, of: quotaBytes) + " (\(quotaUsedPercent)%)"
+  }
+
   public mutating func update(from status: StatusResponse) {
     id = String(status.header?.memberID ?? 0, radix: 16)
     isLeader = status.leader != 0 && status.leader == status.header?.memberID
@@ -124,9 +141,4 @@ extension MemberHealth {
     revision = status.header?.revision ?? 0
     (sizeBytes, quotaBytes, errors) = (status.dbSize, status.dbSizeQuota, status.errors)
   }
-}
-
-extension StoreHealth {
-  /// The active alarms, each with its fix.
-  public var alarmsText: String { alarms.map { "\n" + $0.text }.joined() }
 }

@@ -1,3 +1,5 @@
+import Base
+
 /// Formats amounts for the health report.
 enum UnitFormatter {
   /// Returns a size such as `1.5 GiB`.
@@ -6,6 +8,10 @@ enum UnitFormatter {
     let unit = units.first { count >> $0.shift > 0 } ?? ("KiB", 10)
     let tenths = (max(0, count) >> (unit.shift - 10)) * 10 / 1024
     return "\(tenths / 10).\(tenths % 10) \(unit.name)"
+  }
+
+  static func formatUsage(_ count: Int64, of total: Int64) -> String {
+    "\(formatBytes(count)) of \(formatBytes(total))"
   }
 
   /// Returns a duration such as `90s`, `5m`, `36h` or `12d`.
@@ -17,5 +23,13 @@ enum UnitFormatter {
 
   static func pluralized(_ count: Int, _ noun: String) -> String {
     "\(count) \(noun)\(count == 1 ? "" : "s")"
+  }
+}
+
+extension WallTime {
+  func seconds(since start: WallTime) -> Int64 { (milliseconds - start.milliseconds) / 1000 }
+
+  func timeText(since start: WallTime) -> String {
+    UnitFormatter.formatDuration(seconds: seconds(since: start))
   }
 }
