@@ -58,12 +58,12 @@ public struct NodeDrain: Sendable {
         return (isMovable ?? includingUnmanaged)
           && !["Succeeded", "Failed"].contains(pod.at("status", "phase").string)
       }
-      host.workloads.drainObstacle = remaining.first.map {
+      host.workloads.drainWaitReason = remaining.first.map {
         "pod \($0.namespace)/\($0.name) is still terminating"
       }
       return .forEach(remaining.filter { !$0.isBeingDeleted }, evict)
     }.repeating(within: timeout, every: .seconds(1)) {
-      $0.workloads.drainObstacle
+      $0.workloads.drainWaitReason
     } orElse: {
       throw CommandError("timed out draining \(node): \($0)", advice: advice)
     }
@@ -77,7 +77,7 @@ public struct NodeDrain: Sendable {
     let path = "/api/v1/namespaces/\(pod.namespace)/pods/\(pod.name)/eviction"
     return .workloads(.create(eviction, in: path)).recovering { error in
       let reason = "cannot evict pod \(pod.namespace)/\(pod.name): \(error)"
-      return .update { $0.workloads.drainObstacle = reason }
+      return .update { $0.workloads.drainWaitReason = reason }
     }
   }
 }

@@ -51,7 +51,7 @@ extension HostState {
     /// The objects of an add-on that were not deleted.
     var retained: [(address: APIObjectReference, reason: String)] = []
     /// Why a drain is incomplete.
-    var drainObstacle: String?
+    var drainWaitReason: String?
     /// The rows of the demo's last table.
     var timings: [[String]] = []
   }

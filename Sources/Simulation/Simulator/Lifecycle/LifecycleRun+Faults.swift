@@ -24,7 +24,7 @@ extension LifecycleRun {
       )
     default:
       log?("kill the host agent of \(cluster.hosts[host].name)")
-      cluster.stopProcess(HostMembership.hostAgentName, on: host)
+      cluster.killProcess(HostMembership.hostAgentName, on: host)
     }
     (cluster.hasRecentFault, cluster.changes, report.faults) = (
       true, cluster.changes + 1, report.faults + 1

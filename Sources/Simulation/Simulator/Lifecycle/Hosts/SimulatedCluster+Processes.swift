@@ -188,6 +188,11 @@ extension SimulatedCluster {
           "the store lost its quorum while the member of \(machine.name) restarted")
       }
     }
+    killProcess(name, on: host)
+  }
+
+  /// Ends a process as a crash does, so the rules for its replacement do not apply.
+  mutating func killProcess(_ name: String, on host: Int) {
     hosts[host].processes[name] = nil
     if name == HostMembership.hostAgentName {
       (hosts[host].agent, hosts[host].agentWake) = (nil, nil)
