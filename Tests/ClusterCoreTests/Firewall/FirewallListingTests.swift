@@ -1,23 +1,20 @@
 import Base
-import ClusterCore
+import NodeNetworkCore
 import Testing
+
+@testable import ClusterCore
 
 @Suite struct `Firewall listings` {
   let rules: [FirewallRule]
 
   init() throws {
-    var traffic = RequiredFirewallTraffic()
-    traffic.interfaces = ["vethkp*"]
-    traffic.podPorts = Array(1...16)
-    traffic.networks = [
-      .init(
-        pods: try #require(IPRange("10.244.0.0/16")),
-        services: try #require(IPRange("10.96.0.0/16")))
-    ]
-    traffic.frontends = try ["192.0.2.1", "10.96.0.7"].map {
-      .init(IPEndpoint(try #require(IPAddress($0)), port: 30_080), .udp)
+    let traffic = PodTraffic(
+      pods: try #require(IPRange("10.244.0.0/16")), services: try #require(IPRange("10.96.0.0/16")),
+      interfaces: ["vethkp*"], hostPorts: Array(1...16))
+    let frontends = try ["192.0.2.1", "10.96.0.7"].map {
+      Frontend(IPEndpoint(try #require(IPAddress($0)), port: 30_080), .udp)
     }
-    rules = traffic.rules
+    rules = traffic.rules + FirewallRule.allowing(frontends, outside: [traffic.services])
   }
 
   func script(_ listing: String, _ rules: [FirewallRule]) -> [String] {

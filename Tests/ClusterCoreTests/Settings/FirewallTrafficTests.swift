@@ -21,12 +21,13 @@ private struct Packet {
     let hasInterface = rule.interface.map {
       $0.hasSuffix("*") ? interface.hasPrefix(String($0.dropLast())) : interface == $0
     }
-    let hasPort = rule.ports.map {
-      $0.transport == port?.transport && $0.numbers.contains(port?.number ?? 0)
+    let hasTransport = rule.transport.map {
+      guard case .ports(let transport, let numbers) = $0 else { return port == nil }
+      return transport == port?.transport && numbers.contains(port?.number ?? 0)
     }
     let conditions = [
-      hasInterface, hasPort, rule.source?.contains(source), rule.destination?.contains(destination),
-      rule.isIPIP ? port == nil : nil,
+      hasInterface, hasTransport, rule.source?.contains(source),
+      rule.destination?.contains(destination),
     ]
     return !conditions.contains(false)
   }
@@ -180,10 +181,8 @@ private struct Packet {
   private let rules: [FirewallRule]
 
   init() throws {
-    var traffic = RequiredFirewallTraffic()
     let ranges = try ["192.0.2.1/32", "2001:db8::/64"].map { try #require(IPRange($0)) }
-    traffic.peers = [.init("hosts", ranges: ranges, tcp: [6444, 6443])]
-    rules = traffic.rules
+    rules = FirewallRule.allowing("hosts", at: ranges, .tcp([6444, 6443]))
   }
 
   /// Plans the change to a table as `nft --handle list table` prints it.

@@ -10,91 +10,49 @@ import Linux
 /// It starts a process only after such a change. The exception is iptables-legacy, which reports no
 /// changes and is therefore listed at every full check.
 final class FirewallMonitor {
-  private let directory: ClusterDirectory
+  private let firewall: HostFirewall
   private let logger: Logger
   private var generation: UInt32?
   private var nextFullCheck = Machine.now()
-  /// The version and the desired rules of each table when it was last found to be up to date.
-  private var verified: [FirewallTable: State] = [:]
-  private var lastErrors: [FirewallTable?: String] = [:]
-  /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
-  private var persistentErrors: [FirewallTable?: OperationalProblem] = [:] {
-    didSet {
-      ProcessProblemsFile.set(
-        persistentErrors.values.sorted { $0.message < $1.message }, of: "firewall")
-    }
-  }
-
-  private struct State: Equatable {
-    let version: [Bytes]?
-    let rules: [FirewallRule]
-  }
+  /// The tables that were up to date, and those that are not retried until the next full check.
+  private var checked:
+    [FirewallTable: (version: [Bytes]?, rules: [FirewallRule], error: (any Error)?)] = [:]
 
   private static let fullCheckInterval = Duration.seconds(10)
 
   init(directory: ClusterDirectory, logger: Logger) {
-    self.directory = directory
-    self.logger = logger
+    (firewall, self.logger) = (HostFirewall(directory: directory), logger)
   }
 
-  func poll() {
+  /// Checks the tables if nftables has changed, if a full check is due, or if `isForced`. Throws if
+  /// a table could not be updated.
+  func check(isForced: Bool) throws {
     guard Machine.userID == 0 else { return }
-    if Machine.now() >= nextFullCheck {
-      nextFullCheck = Machine.now() + Self.fullCheckInterval
-      verified = verified.filter { $0.value.version != nil && lastErrors[$0.key] == nil }
-      checkAllTables()
-    } else if NFTablesReader.generation() != generation {
-      checkAllTables()
-    }
-  }
-
-  func checkAllTables() {
-    guard Machine.userID == 0 else { return }
+    let (earlier, isDue) = (generation, Machine.now() >= nextFullCheck)
     generation = NFTablesReader.generation()
-    loggingErrors(of: nil) {
-      let tables = try FirewallTable.detectTables()
-      persistentErrors = persistentErrors.filter { error in
-        error.key == nil || tables.contains { $0.table == error.key }
-      }
-      guard !tables.isEmpty, let plan = try ClusterPlan.read(directory) else { return }
-      let firewall = HostFirewall(
-        plan: try HostEnvironment(of: plan, in: directory).includingSidecars(in: plan),
-        directory: directory)
-      guard firewall.isManaged else { return persistentErrors = [:] }
-      let rules = try firewall.desiredRules()
-      for (table, version) in tables where verified[table] != State(version: version, rules: rules)
-      {
-        // Record the state first, so that a failed update is not retried until the next full check.
-        verified[table] = State(version: version, rules: rules)
-        loggingErrors(of: table) {
-          let update = try firewall.synchronize(table)
-          guard update.script != nil else { return }
-          // Forget the recorded version, because a firewall reload could restore that version,
-          // which lacks the rules.
-          verified[table] = nil
-          logger.info(
-            "updated the cluster's rules in the host firewall",
-            ["firewall": update.firewall, "rules": update.rules.count])
-        }
+    guard isForced || isDue || generation != earlier else { return }
+    if isDue {
+      nextFullCheck = Machine.now() + Self.fullCheckInterval
+      checked = checked.filter { $1.version != nil && $1.error == nil }
+    }
+    let tables = try FirewallTable.detectTables()
+    guard !tables.isEmpty, let rules = try firewall.desiredRules() else { return }
+    for (table, version) in tables {
+      if let last = checked[table], last.version == version, last.rules == rules { continue }
+      do {
+        let update = try firewall.synchronize(table)
+        // The version before a change is not recorded, because a firewall reload could restore it.
+        checked[table] = update.script == nil ? (version, rules, nil) : nil
+        guard update.script != nil else { continue }
+        logger.info(
+          "updated the cluster's rules in the host firewall",
+          ["firewall": update.firewall, "rules": update.rules.count])
+      } catch {
+        checked[table] = (version, rules, error)
       }
     }
-  }
-
-  /// Runs `body`, and logs its error. A repeated error is reported as a problem instead.
-  private func loggingErrors(of table: FirewallTable?, _ body: () throws -> Void) {
-    do {
-      try body()
-      (lastErrors[table], persistentErrors[table]) = (nil, nil)
-    } catch {
-      guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else {
-        let advice = (error as? CommandError)?.advice ?? ""
-        persistentErrors[table] = OperationalProblem(
-          .other, "cannot update the host firewall: \(error.messageWithoutAdvice)",
-          fix: advice.isEmpty ? "see 'keelson help firewalls'" : advice)
-        return
-      }
-      logger.warn(
-        "failed to update the cluster's rules in the host firewall", ["error": "\(error)"])
-    }
+    guard let error = tables.compactMap({ checked[$0.table]?.error }).first else { return }
+    if (error as? CommandError)?.advice.isEmpty == false { throw error }
+    throw CommandError("\(error)", advice: "see 'keelson help firewalls'")
   }
 }

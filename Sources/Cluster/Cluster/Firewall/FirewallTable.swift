@@ -13,11 +13,9 @@ enum FirewallTable: Hashable {
   /// firewalld's table, if only firewalld may change it (`NftablesTableOwner=yes`).
   case firewalldPolicies
 
-  private static let timeout = Duration.seconds(60)
-
   /// Finds the tables without starting a process. Each comes with a version that changes when its
   /// rules change, or with nil for iptables-legacy, whose changes cannot be detected.
-  static func detectTables() throws(Errno) -> [(table: FirewallTable, version: [Bytes]?)] {
+  static func detectTables() throws -> [(table: FirewallTable, version: [Bytes]?)] {
     var found: [(table: FirewallTable, version: [Bytes]?)] = []
     let keelsonChains = FirewallChain.allCases.map(\.rawValue)
     for family in IPFamily.allCases {
@@ -25,16 +23,17 @@ enum FirewallTable: Hashable {
       if Files.exists(path), try Files.read(path).text.split(byte: "\n").contains("filter") {
         found.append((.iptables(family, isLegacy: true), nil))
       }
-      let version = try NFTablesReader.chainFingerprint(
-        of: FirewallChain.hooks + keelsonChains, in: "filter", family: family)
+      let version = try NFTablesReader.fingerprint(
+        of: FirewallChain.hooks + keelsonChains, in: "filter", family == .v4 ? .ip : .ip6)
       if !version.isEmpty { found.append((.iptables(family, isLegacy: false), version)) }
     }
-    let chains = FirewallChain.hooks.map(FirewalldNFTablesRuleset.baseChain) + keelsonChains
-    let version = try NFTablesReader.chainFingerprint(
-      of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldNFTablesRuleset.table,
-      family: nil)
+    let table = FirewalldNFTablesRuleset.table
+    let chains =
+      FirewallChain.hooks.map(FirewalldNFTablesRuleset.baseChain) + keelsonChains
+      + FirewalldPolicy.allCases.map(\.chain)
+    let version = try NFTablesReader.fingerprint(of: chains, in: table, .inet)
     guard !version.isEmpty else { return found }
-    let isOwned = try NFTablesReader.hasOwnerFlag(table: FirewalldNFTablesRuleset.table)
+    let isOwned = try NFTablesReader.hasOwnerFlag(table: table)
     return found + [(isOwned ? .firewalldPolicies : .firewalld, version)]
   }
 
@@ -73,16 +72,14 @@ enum FirewallTable: Hashable {
 
   static func runFirstInstalled(
     _ names: [String], of package: String, _ arguments: [String], input: String = ""
-  )
-    throws -> String
-  {
+  ) throws -> String {
     let paths = names.compactMap { Process.findExecutable($0, path: SubprocessResult.searchPath) }
     guard let path = paths.first else {
       throw CommandError(
         "the program \(names[0]) was not found", advice: "install the package \(package)")
     }
     let run = try SubprocessResult(
-      ProcessSpecification(path, arguments), input: Bytes(input), timeout: Self.timeout)
+      ProcessSpecification(path, arguments), input: Bytes(input), timeout: .seconds(60))
     guard run.hasSucceeded else { throw CommandError("\(path) failed: \(run.errorSummary)") }
     // A truncated listing would hide Keelson's jumps, which would then be added repeatedly.
     guard run.output.count < SubprocessResult.outputBytesMax else {

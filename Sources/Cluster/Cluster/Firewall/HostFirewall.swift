@@ -5,41 +5,29 @@ import Linux
 
 /// Keelson's rules in the firewalls of this host.
 struct HostFirewall {
-  let plan: ClusterPlan
   let directory: ClusterDirectory
 
   /// The path of a file that exists while this cluster may have firewall rules. If it does not
   /// exist, any Keelson chains belong to another cluster on this host.
   private var marker: String { directory.run + "/firewall-rules" }
 
-  /// Whether the cluster has traffic that a firewall can block, and may add rules for it.
-  var isManaged: Bool {
-    Machine.userID == 0 && plan.network.addsFirewallRules
-      && (plan.membership != nil || plan.network.isOn)
-  }
-
-  /// Reads `cluster.json` again, so that a concurrent update cannot restore older rules.
-  func desiredRules() throws -> [FirewallRule] {
+  /// Reads `cluster.json` again, so that a concurrent update cannot restore older rules. Returns
+  /// nil if the cluster adds no rules.
+  func desiredRules() throws -> [FirewallRule]? {
     let files = try HostFiles(in: directory)
-    let current = files.environment.includingSidecars(in: try files.requirePlan())
-    guard HostFirewall(plan: current, directory: directory).isManaged else { return [] }
-    return try RequiredFirewallTraffic(current, observing: files).rules
-  }
-
-  func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
-    try updateTable(table, to: desiredRules)
+    guard let plan = files.plan.map(files.environment.includingSidecars), plan.managesFirewall
+    else { return nil }
+    return try RequiredFirewallTraffic(plan, observing: files).rules
   }
 
   /// Adds, updates or removes the rules in all tables, and prints the result. A failure is only a
   /// warning, because the administrator may have allowed the traffic already.
-  func synchronize(steps: StepPrinter?) {
+  func synchronize(with plan: ClusterPlan, steps: StepPrinter?) {
     do {
-      guard isManaged else { return try removeRules(steps: steps) }
+      guard plan.managesFirewall else { return try removeRules(steps: steps) }
       var updates: [FirewallUpdate] = []
       for (table, _) in try FirewallTable.detectTables() {
-        do {
-          updates.append(try synchronize(table))
-        } catch {
+        do { updates.append(try synchronize(table)) } catch {
           printError("Warning: cannot add the cluster's rules to the host firewall: \(error)")
         }
       }
@@ -53,13 +41,23 @@ struct HostFirewall {
 
   func removeRules(steps: StepPrinter?) throws {
     guard Files.exists(marker) else { return }
-    let updates = try FirewallTable.detectTables().map { try updateTable($0.table) { [] } }
-    try Files.removeTree(marker)
-    let changed = updates.filter { $0.script != nil }
-    if !changed.isEmpty {
-      steps?.printStep(
-        "firewall", "removed the cluster's rules from \(Self.firewallNames(of: changed))")
+    let changed = try FirewallTable.detectTables().map {
+      try synchronize($0.table, removesRules: true)
     }
+    .filter { $0.script != nil }
+    try Files.removeTree(marker)
+    guard !changed.isEmpty else { return }
+    steps?.printStep(
+      "firewall", "removed the cluster's rules from \(Self.firewallNames(of: changed))")
+  }
+
+  func synchronize(_ table: FirewallTable, removesRules: Bool = false) throws -> FirewallUpdate {
+    let lock = try Files.acquireLock(directory.run + "/firewall.lock")
+    defer { extendLifetime(lock) }
+    let update = try table.planUpdate(to: removesRules ? [] : desiredRules() ?? [])
+    if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }
+    if let script = update.script { try table.apply(script) }
+    return update
   }
 
   /// Describes the rules: one line for the firewalls and chains, then one for each kind of traffic.
@@ -81,25 +79,20 @@ struct HostFirewall {
     return strings.filter { seen.insert($0).inserted }
   }
 
-  private func updateTable(_ table: FirewallTable, to rules: () throws -> [FirewallRule]) throws
-    -> FirewallUpdate
-  {
-    let lock = try Files.acquireLock(directory.run + "/firewall.lock")
-    defer { extendLifetime(lock) }
-    let update = try table.planUpdate(to: try rules())
-    if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }
-    if let script = update.script { try table.apply(script) }
-    return update
+}
+
+extension ClusterPlan {
+  /// Whether the cluster has traffic that a firewall can block, and may add rules for it.
+  fileprivate var managesFirewall: Bool {
+    Machine.userID == 0 && network.addsFirewallRules && (membership != nil || network.isOn)
   }
 }
 
 extension RequiredFirewallTraffic {
   init(_ plan: ClusterPlan, observing files: HostFiles) throws {
-    let frontends = try (plan.network.isOn ? plan.clusterRanges : []).flatMap {
-      try NFTablesReader.ipvsFrontends($0.family)
-    }
+    let families = plan.network.isOn ? plan.clusterRanges.map(\.family) : []
     self.init(
-      plan, files: files, frontends: frontends,
+      plan, files: files, frontends: try families.flatMap(NFTablesReader.ipvsFrontends),
       admitsHosts: try files.directory.joinTokenTimeLeft() > .zero)
   }
 }

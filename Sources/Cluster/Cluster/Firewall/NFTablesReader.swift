@@ -6,113 +6,93 @@ import NodeNetworkCore
 
 /// Reads the parts of the nftables ruleset that the host firewall rules depend on, over netlink.
 enum NFTablesReader {
-  /// `NFT_MSG_GETTABLE`, `NFT_MSG_GETCHAIN` and `NFT_MSG_GETRULE`.
-  private static let (getTable, getChain, getRule): (UInt16, UInt16, UInt16) = (
-    0x0A01, 0x0A04, 0x0A07
-  )
-  /// The size of `struct nfgenmsg`.
-  private static let headerBytes = 4
+  /// The kernel's `NFPROTO_` numbers.
+  enum Family: UInt8, CaseIterable { case inet = 1, ip = 2, ip6 = 10 }
+
+  /// The kernel's `NFT_MSG_GET` numbers.
+  private enum Object: UInt16 { case table = 0x0A01, chain = 0x0A04, rule = 0x0A07 }
 
   /// A number that changes with every nftables transaction; nil if the kernel has no nftables.
   static func generation() -> UInt32? {
-    do throws(Errno) {
-      var kernel = try NetlinkSocket(.netfilter)
-      return try kernel.reply(to: NFTQuery.generation, NFTQuery.generation(in:))
-    } catch {
-      return nil
-    }
+    guard var kernel = try? NetlinkSocket(.netfilter) else { return nil }
+    return try? kernel.reply(to: NFTQuery.generation, NFTQuery.generation(in:))
   }
 
-  /// Returns the names, policies and rule handles of those chains that exist. A nil family means
-  /// `inet`.
-  static func chainFingerprint(of chains: [String], in table: String, family: IPFamily?)
-    throws(Errno)
-    -> [Bytes]
+  /// Returns the names, policies and rule handles of those chains that exist.
+  static func fingerprint(of chains: [String], in table: String, _ family: Family) throws -> [Bytes]
   {
     guard generation() != nil else { return [] }
     var kernel = try NetlinkSocket(.netfilter)
-    let number: UInt8 = family == nil ? 1 : family == .v4 ? 2 : 10
-    let (header, tableName) = (Bytes([number, 0, 0, 0]), NetlinkAttribute(1, text: table))
-    var version: [Bytes] = []
-    for chain in chains {
-      let request = NetlinkMessage(
-        type: getChain, header: header, [tableName, NetlinkAttribute(3, text: chain)])
-      do throws(Errno) {
-        let policy = try kernel.reply(to: request) { try field(5, of: $0)?.value }
-        version += [Bytes(chain), policy ?? Bytes()]
-      } catch {
-        guard error == .notFound else { throw error }
-        continue
+    return try chains.flatMap { chain -> [Bytes] in
+      let names = { [NetlinkAttribute(1, text: table), NetlinkAttribute($0, text: chain)] }
+      guard let found = try kernel.objects(request(.chain, family, names(3))).first else {
+        return []
       }
-      let rules = NetlinkMessage(
-        type: getRule, flags: .dump, header: header, [tableName, NetlinkAttribute(2, text: chain)])
-      version += try kernel.dump(rules, ignoringChanges: true) { try field(3, of: $0)?.value }
+      let rules = try kernel.objects(request(.rule, family, names(2), flags: .dump))
+      return [Bytes(chain), found[type: 5]?.value ?? Bytes()]
+        + rules.compactMap { $0[type: 3]?.value }
     }
-    return version
   }
 
   /// Whether an `inet` table has the flag `owner`, with which only one process can change it.
-  static func hasOwnerFlag(table: String) throws(Errno) -> Bool {
+  static func hasOwnerFlag(table: String) throws -> Bool {
     var kernel = try NetlinkSocket(.netfilter)
-    let request = NetlinkMessage(
-      type: getTable, header: Bytes([1, 0, 0, 0]), [NetlinkAttribute(1, text: table)])
-    let flags = try kernel.reply(to: request) { try field(2, of: $0)?.value.array ?? [] }
-    return (flags.last ?? 0) & 2 != 0
+    let found = try kernel.objects(request(.table, .inet, [NetlinkAttribute(1, text: table)]))
+    return (found.first?[type: 2]?.value.array.last ?? 0) & 2 != 0
   }
 
   /// Returns the chains whose policy is `drop`, except in the tables that Keelson adds rules to.
   /// Each is named as in `nft list chain`.
-  static func unmanagedDropChains() throws(Errno) -> [String] {
+  static func unmanagedDropChains() throws -> [String] {
     guard generation() != nil else { return [] }
     var kernel = try NetlinkSocket(.netfilter)
-    var names: [String] = []
-    for (family, number): (String, UInt8) in [("inet", 1), ("ip", 2), ("ip6", 10)] {
-      let request = NetlinkMessage(
-        type: getChain, flags: .dump, header: Bytes([number, 0, 0, 0]), [])
-      names += try kernel.dump(request, ignoringChanges: true) { message -> String? in
-        guard try field(5, of: message)?.value == Bytes([0, 0, 0, 0]),
-          let table = try field(1, of: message)?.text, let chain = try field(3, of: message)?.text,
-          family == "inet" || table != "filter" || !FirewallChain.hooks.contains(chain)
+    return try Family.allCases.flatMap { family in
+      try kernel.objects(request(.chain, family, [], flags: .dump)).compactMap { found -> String? in
+        guard found[type: 5]?.value == Bytes([0, 0, 0, 0]), let table = found[type: 1]?.text,
+          let chain = found[type: 3]?.text,
+          family == .inet || table != "filter" || !FirewallChain.hooks.contains(chain)
         else { return nil }
         return "\(family) \(table) \(chain)"
       }
     }
-    return names
   }
 
   /// Returns the node ports and external addresses of the host's proxy if it uses IPVS. The IPVS
   /// table is not used, because it also lists the services of other programs.
-  static func ipvsFrontends(_ family: IPFamily) throws(Errno) -> [RequiredFirewallTraffic.Frontend]
-  {
+  static func ipvsFrontends(_ family: IPFamily) throws -> [Frontend] {
     var kernel = try NetlinkSocket(.netfilter)
-    var keys: [[UInt8]] = []
-    for set in NFTablesPlan.externalFrontendSets {
-      let request = NFTQuery.elementsRequest(
-        of: set, in: NFTablesPlan.tableName(for: .ipvs), family: family)
-      do throws(Errno) {
-        keys += try kernel.dump(request, ignoringChanges: true, elementKeys).joined()
-      } catch {
-        guard error == .notFound else { throw error }
-      }
-    }
+    let table = NFTablesPlan.tableName(for: .ipvs)
+    let elements = try NFTablesPlan.externalFrontendSets
+      .flatMap { try kernel.objects(NFTQuery.elementsRequest(of: $0, in: table, family: family)) }
+      .flatMap { try $0[type: 3]?.nestedAttributes() ?? [] }
     // A key is the address, the protocol and the port. Each is padded to a multiple of four bytes.
-    return keys.sorted { $0.lexicographicallyPrecedes($1) }.compactMap { key in
-      let rest = Array(key.suffix(8))
-      guard let address = IPAddress(octets: key.dropLast(8)),
+    return try elements.compactMap { element -> Frontend? in
+      guard
+        let key = try element.nestedAttributes()[type: 1]?.nestedAttributes()[type: 1]?.value.array,
+        let address = IPAddress(octets: key.dropLast(8)), case let rest = Array(key.suffix(8)),
         let transport = IPProtocol(rawValue: rest[0])
       else { return nil }
-      return .init(IPEndpoint(address, port: UInt16(rest[4]) << 8 | UInt16(rest[5])), transport)
-    }
+      return Frontend(IPEndpoint(address, port: UInt16(rest[4]) << 8 | UInt16(rest[5])), transport)
+    }.sorted()
   }
 
-  private static func elementKeys(in message: NetlinkMessage) throws -> [[UInt8]]? {
-    try field(3, of: message)?.nestedAttributes().compactMap {
-      try $0.nestedAttributes()[type: 1]?.nestedAttributes()[type: 1]?.value.array
-    }
+  private static func request(
+    _ object: Object, _ family: Family, _ names: [NetlinkAttribute],
+    flags: NetlinkMessage.Flags = []
+  ) -> NetlinkMessage {
+    NetlinkMessage(
+      type: object.rawValue, flags: flags, header: Bytes([family.rawValue, 0, 0, 0]), names)
   }
+}
 
-  private static func field(_ type: UInt16, of message: NetlinkMessage) throws -> NetlinkAttribute?
-  {
-    try message.attributes(after: headerBytes)[type: type]
+extension NetlinkSocket {
+  /// Returns the attributes of each nftables object in the reply, or none if it is missing.
+  fileprivate mutating func objects(_ request: NetlinkMessage) throws -> [[NetlinkAttribute]] {
+    do {
+      // The header is a `struct nfgenmsg`.
+      return try dump(request, ignoringChanges: true) { try $0.attributes(after: 4) }
+    } catch .notFound {
+      return []
+    }
   }
 }

@@ -28,15 +28,13 @@ public struct FirewalldNFTablesRuleset: Sendable {
 
   /// firewalld accepts outgoing packets, so the output chain is not used.
   public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
-    var update = FirewallUpdate(firewall: "firewalld")
-    update.rules = desired.filter {
+    let rules = desired.filter {
       $0.chain != .output && chains[Self.baseChain($0.chain.hook)] != nil
     }
-    let lines = FirewallChain.allCases.flatMap { chain in
-      chainCommands(of: chain, to: update.rules.filter { $0.chain == chain }.map(\.nftText))
+    let commands = FirewallChain.allCases.flatMap { chain in
+      chainCommands(of: chain, to: rules.filter { $0.chain == chain }.map(\.nftText))
     }
-    if !lines.isEmpty { update.script = lines.joined(separator: "\n") + "\n" }
-    return update
+    return FirewallUpdate(firewall: "firewalld", rules: rules, commands: commands)
   }
 
   private func chainCommands(of chain: FirewallChain, to texts: [String]) -> [String] {

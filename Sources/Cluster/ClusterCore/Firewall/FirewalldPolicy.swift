@@ -40,33 +40,27 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
   public static func planUpdate(
     from existing: [FirewalldPolicy: [String]], activeZones: String, to desired: [FirewallRule]
   ) -> FirewallUpdate {
-    var update = FirewallUpdate(firewall: "firewalld")
     // firewalld itself accepts replies, translated connections and outgoing packets.
-    update.rules = desired.filter { $0.chain != .output && $0.connection == nil }
-    func optionCommands(
-      of option: String, in owner: String, from old: Set<String>, to new: Set<String>
-    )
-      -> [String]
-    {
-      new.subtracting(old).sorted().map { "\(owner) --add-\(option)=\($0)\n" }
-        + old.subtracting(new).sorted().map { "\(owner) --remove-\(option)=\($0)\n" }
+    let rules = desired.filter { $0.chain != .output && $0.connection == nil }
+    var commands: [String] = []
+    func change(_ option: String, of owner: String, from old: [String], to new: [String]) {
+      commands += Set(new).subtracting(old).sorted().map { "\(owner) --add-\(option)=\($0)" }
+      commands += Set(old).subtracting(new).sorted().map { "\(owner) --remove-\(option)=\($0)" }
     }
-    var lines = allCases.flatMap { policy -> [String] in
-      let policyRules = update.rules.filter { ($0.chain == .forward) == (policy == .forward) }
-      return optionCommands(
-        of: "rich-rule", in: "--policy=" + policy.rawValue, from: Set(existing[policy] ?? []),
-        to: Set(policyRules.flatMap(richRules)))
+    for policy in allCases {
+      let new = rules.filter { ($0.chain == .forward) == (policy == .forward) }.flatMap(
+        \.richRules)
+      change("rich-rule", of: "--policy=" + policy.rawValue, from: existing[policy] ?? [], to: new)
     }
     // A source can belong to only one zone, and an administrator's assignment is preserved.
     let zones = parseSettings(activeZones)
-    let old = Set(zones.compactMap { $0.removingPrefix("\(zone): sources: ").map { String($0) } })
+    let old = zones.compactMap { $0.removingPrefix("\(zone): sources: ").map { String($0) } }
     let new = desired.filter { $0.chain == .input }.flatMap(\.interfaceSources).map(\.description)
       .filter { source in
         old.contains(source) || !zones.contains { $0.hasSuffix(bytes: " " + source) }
       }
-    lines += optionCommands(of: "source", in: "--zone=" + zone, from: old, to: Set(new))
-    if !lines.isEmpty { update.script = lines.joined() }
-    return update
+    change("source", of: "--zone=" + zone, from: old, to: new)
+    return FirewallUpdate(firewall: "firewalld", rules: rules, commands: commands)
   }
 
   /// Returns the settings that a reload would discard, from two outputs of `--list-all-zones`.
@@ -91,22 +85,4 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
     }
   }
 
-  /// The rules as firewalld lists them. A rich rule matches one port, and no interface.
-  private static func richRules(for rule: FirewallRule) -> [String] {
-    let sources: [IPRange?] =
-      rule.interface == nil || rule.source != nil ? [rule.source] : rule.interfaceSources
-    let elements: [String?] =
-      rule.ports.map { ports in
-        ports.numbers.map { "port port=\"\($0)\" protocol=\"\(ports.name)\"" }
-      } ?? [rule.isIPIP ? "protocol value=\"4\"" : nil]
-    return sources.flatMap { source in
-      elements.map { element in
-        [
-          "rule family=\"ip\(rule.family == .v4 ? "v4" : "v6")\"",
-          source.map { "source address=\"\($0)\"" },
-          rule.destination.map { "destination address=\"\($0)\"" }, element, "accept",
-        ].compactMap(\.self).joined(separator: " ")
-      }
-    }
-  }
 }

@@ -68,20 +68,17 @@ public struct IPTablesListing: Sendable {
   /// Plans the change to `desired`. Built-in chains that accept packets by default get no rules.
   public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
-    var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")
     let filtering = FirewallChain.hooks.filter(dropsByDefault)
-    update.rules = desired.filter { $0.family == family && filtering.contains($0.chain.hook) }
+    let rules = desired.filter { $0.family == family && filtering.contains($0.chain.hook) }
     var (declarations, changes, deletions): ([String], [String], [String]) = ([], [], [])
-    var used: [FirewallChain] = []
     for chain in FirewallChain.allCases {
       let (name, existing) = (chain.rawValue, chains[chain.rawValue])
-      let texts = update.rules.filter { $0.chain == chain }.map(\.iptablesText)
+      let texts = rules.filter { $0.chain == chain }.map(\.iptablesText)
       let comment = checksumComment(of: texts)
       if texts.isEmpty {
         guard existing != nil else { continue }
         deletions.append("-X \(name)")
       } else {
-        used.append(chain)
         let hasChecksum = existing?.last?.text.contains(bytes: comment) == true
         if existing?.count == texts.count + 1, hasChecksum { continue }
         changes += (texts + ["-m comment --comment \(comment) -j RETURN"]).map {
@@ -91,14 +88,11 @@ public struct IPTablesListing: Sendable {
       // Declaring a chain creates or flushes it.
       declarations.append(":\(name) - [0:0]")
     }
-    for hook in FirewallChain.hooks {
-      changes += jumpRuleCommands(in: hook, to: used.filter { $0.hook == hook })
-    }
-    let lines = declarations + changes + deletions
-    if !lines.isEmpty {
-      update.script = (["*filter"] + lines + ["COMMIT\n"]).joined(separator: "\n")
-    }
-    return update
+    let used = FirewallChain.allCases.filter(rules.map(\.chain).contains)
+    let jumps = FirewallChain.hooks.flatMap { jumpRuleCommands(in: $0, to: used) }
+    let lines = declarations + changes + jumps + deletions
+    let commands = lines.isEmpty ? [] : ["*filter"] + lines + ["COMMIT"]
+    return FirewallUpdate(firewall: isUFW ? "ufw" : "iptables", rules: rules, commands: commands)
   }
 
   private func dropsByDefault(_ hook: String) -> Bool {
@@ -110,7 +104,7 @@ public struct IPTablesListing: Sendable {
   private func jumpRuleCommands(in hook: String, to used: [FirewallChain]) -> [String] {
     let existing = chains[hook] ?? []
     var desired = existing.filter { $0.jump == nil }
-    for chain in used {
+    for chain in used where chain.hook == hook {
       let position = desired.firstIndex { mustComeAfter($0, chain) } ?? desired.count
       desired.insert(Rule("-j \(chain.rawValue)"), at: position)
     }
