@@ -195,3 +195,41 @@ private struct Link {
     }
   }
 }
+
+@Suite struct `The schedule of the API address holder` {
+  private static let (own, peer) = (IPv4Address(bits: 2), IPv4Address(bits: 1))
+  private static let start = Instant(nanoseconds: 0)
+  private var core = VirtualIPCore(localAddress: own, peers: [peer], isHolder: true, now: start)
+
+  private mutating func step(_ event: VirtualIPCore.Event, at milliseconds: Int) -> [VirtualIPCore
+    .Effect]
+  {
+    var effects: [VirtualIPCore.Effect] = []
+    let moment = ClockReading(
+      instant: Self.start + .milliseconds(milliseconds), wall: WallTime(milliseconds: 0))
+    core.step([event], at: moment, into: &effects)
+    return effects
+  }
+
+  @Test mutating func `ticks do not drift, and only one probe runs at a time`() {
+    #expect(step(.tick, at: 0) == [.wake(Self.start + .milliseconds(200))])
+    #expect(
+      step(.tick, at: 230) == [
+        .send(.init(holder: Self.own, isReady: true), to: [Self.peer]),
+        .syncAddress(isHolder: true, announces: true), .probeAPIServer(checksStore: false),
+        .monitorARP, .wake(Self.start + .milliseconds(400)),
+      ])
+    _ = step(.conflict, at: 300)
+    #expect(!step(.tick, at: 400).contains(.probeAPIServer(checksStore: true)))
+    _ = step(.probed(isServing: true, hasStore: false), at: 500)
+    #expect(step(.tick, at: 600).contains(.probeAPIServer(checksStore: true)))
+  }
+
+  @Test mutating func `a better claim releases the address before the next tick`() {
+    let effects = step(.claim(.init(holder: Self.peer, isReady: true)), at: 10)
+    #expect(
+      effects.prefix(2) == [
+        .logChange(isHolder: false), .syncAddress(isHolder: false, announces: true),
+      ])
+  }
+}

@@ -75,12 +75,17 @@ final class AddressConflictDetector: EventSource {
   }
 }
 
+extension LinkAddress {
+  static func find(_ address: IPv4Address) throws(Errno) -> LinkAddress? {
+    var kernel = try NetlinkSocket(.route)
+    return try kernel.addresses(.v4).first { $0.address == .v4(address) }
+  }
+}
+
 extension NetworkLink {
   static func findByAddress(_ address: IPv4Address) throws(Errno) -> NetworkLink {
+    guard let entry = try LinkAddress.find(address) else { throw .addressUnavailable }
     var kernel = try NetlinkSocket(.route)
-    guard let entry = try kernel.addresses(.v4).first(where: { $0.address == .v4(address) }) else {
-      throw .addressUnavailable
-    }
-    return try kernel.reply(to: NetworkLink.getRequest(index: entry.linkIndex), NetworkLink.init)
+    return try kernel.reply(to: getRequest(index: entry.linkIndex), NetworkLink.init)
   }
 }
