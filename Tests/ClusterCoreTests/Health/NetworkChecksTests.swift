@@ -39,6 +39,28 @@ private func time(_ seconds: Int) -> Instant {
   }
 }
 
+@Suite struct `The test of the pod network` {
+  @Test(arguments: [(failures: 2, passes: true), (3, false)])
+  func `each probe gets three attempts after its timeout, and the pods are removed`(
+    failures: Int, passes: Bool
+  ) throws {
+    let cluster = TestCluster(emptyHosts: 1)
+    var attempts = [0, 0]
+    cluster.script = { effect, host in
+      if case .peer(.testPodNetwork) = effect { host.network.podTest = (2, "reached") }
+      guard case .network(.probePodNetwork(let index)) = effect else { return false }
+      attempts[index] += 1
+      if attempts[index] <= failures { throw CommandError("lost") }
+      return true
+    }
+    let plan = ClusterPlan(token: "", members: [], nodes: [])
+    let host = try? cluster.run(
+      .testPodNetwork(of: plan, includesOtherHosts: false, timeout: .zero))
+    #expect((host != nil) == passes && attempts == [3, passes ? 3 : 0])
+    #expect(cluster.names.last == "network.endPodTest")
+  }
+}
+
 @Suite struct `Add-on failover` {
   @Test func `the first live host runs an add-on while its usual host is down, and briefly after`()
   {

@@ -29,44 +29,39 @@ extension ClusterNetwork {
     try bridge?.restoreNAT(excluding: podRanges + serviceRanges) == true
   }
 
-  /// Stops haproxy and BIRD in each network namespace. The proxies must have exited.
-  private func stopDaemons() throws {
-    for namespacePath in networkNamespaces.compactMap(\.namespace)
-    where Mounts.isMountPoint(namespacePath) {
-      try Namespaces.withNamespace(network: namespacePath, IngressServer.removeHAProxy)
-      try Namespaces.withNamespace(network: namespacePath) {
-        Result(catching: BGPSpeaker.stopAndRemoveFiles)
-      }.get()
-    }
-    // Another cluster may have taken over the host's network since this one ran.
-    if try bridge == nil || exists() && bridge?.lookUpOwner() != .anotherCluster {
-      try IngressServer.removeHAProxy()
-      try BGPSpeaker.stopAndRemoveFiles()
-    }
-  }
-
   /// Removes the network and everything that its proxies created. The proxies must have exited.
   func remove() throws {
-    try stopDaemons()
+    let mounted = networkNamespaces.filter { $0.namespace.map(Mounts.isMountPoint) == true }
+    // Another cluster may have taken over the host's network since this one ran.
+    let ownsHost = try bridge == nil || exists() && bridge?.lookUpOwner() != .anotherCluster
+    for site in mounted { try site.enter(Self.stopDaemons) }
+    if ownsHost { try Self.stopDaemons() }
     guard let bridge else {
       return networkNamespaces.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState()
     }
-    if try exists(), try bridge.lookUpOwner() != .anotherCluster {
+    if ownsHost {
       // The rules and routes of the additional nodes are deleted with their namespaces.
       try ProxyKernelWriter.removeAllKernelState()
       for site in networkNamespaces.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
     }
     try bridge.removeFromHostFilter()
-    for namespacePath in networkNamespaces.compactMap(\.namespace) {
-      if Mounts.isMountPoint(namespacePath) {
-        // The host filter has files, which would outlast the namespace.
-        try Namespaces.withNamespace(network: namespacePath) {
-          Result(catching: ProxyKernelWriter.removeFromHostFilter)
-        }.get()
-      }
-      try Mounts.removeTree(namespacePath)
-    }
+    // The host filter has files, which would outlast the namespace.
+    for site in mounted { try site.enter(ProxyKernelWriter.removeFromHostFilter) }
+    for path in networkNamespaces.compactMap(\.namespace) { try Mounts.removeTree(path) }
     try Mounts.removeTree(directory.hostNamespace)
+  }
+
+  private static func stopDaemons() throws {
+    try IngressServer.removeHAProxy()
+    try BGPSpeaker.stopAndRemoveFiles()
+  }
+}
+
+extension ClusterNetwork.NodeNetworkNamespace {
+  /// Runs `body` with the calling thread in this namespace.
+  func enter<Value>(_ body: () throws -> Value) throws -> Value {
+    guard let namespace else { return try body() }
+    return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
   }
 }

@@ -14,21 +14,20 @@ final class NetworkMonitor {
   private let loop: EventLoop
   private let logger: Logger
   private var worker: WorkerPool?
-  private var namespaceStates: [String: NetworkNamespaceState] = [:]
+  private var sites: [Site] = []
   private var hasStarted = false
   private var isOutdated = true
   private var lastError: String?
 
-  private final class NetworkNamespaceState {
+  /// The tests of one network namespace.
+  private final class Site {
     var round: NetworkTestRound
-    var checks: NetworkChecks
+    lazy var checks = NetworkChecks(node: round.node)
     var pods: NetworkCheckPods?
     var listener: TCPListener?
     var ingressPorts: [UInt16] = []
 
-    init(_ round: NetworkTestRound) {
-      (self.round, checks) = (round, NetworkChecks(node: round.node))
-    }
+    init(_ round: NetworkTestRound) { self.round = round }
 
     deinit { listener?.close() }
   }
@@ -41,73 +40,57 @@ final class NetworkMonitor {
   /// only creates the test pods, because a host that joins soon after `init` needs them.
   func runRound(then done: @escaping (Duration?) -> Void) {
     guard Machine.userID == 0 else { return done(nil) }
-    guard !exchange(&hasStarted, with: true) else {
-      reloadNamespacesIfOutdated()
-      return testNetworkNamespaces(namespaceStates.keys.sorted()[...], done)
-    }
-    if (try? ClusterPlan.read(directory))?.membership != nil {
-      reloadNamespacesIfOutdated()
-      for site in namespaceStates.values { createPods(of: site) }
-    }
+    let isFirst = !exchange(&hasStarted, with: true)
+    if isFirst, (try? ClusterPlan.read(directory))?.membership == nil { return done(.seconds(10)) }
+    do { if isOutdated { try reloadSites() } } catch { logIfChanged(error) }
+    guard isFirst else { return test(sites[...], then: done) }
+    for site in sites { createPods(of: site) }
     done(.seconds(10))
   }
 
   /// Causes the plan and the hosts to be read again before the next round.
   func markConfigurationStale() { isOutdated = true }
 
-  private func reloadNamespacesIfOutdated() {
-    guard exchange(&isOutdated, with: false) else { return }
-    do {
-      let rounds = try NetworkTestRound.makeRounds(of: .readExisting(in: directory), in: directory)
-      namespaceStates = namespaceStates.filter { name, site in
-        rounds.contains { $0.node == name && $0.agentCommand == site.round.agentCommand }
-      }
-      for round in rounds {
-        namespaceStates[round.node] = namespaceStates[round.node] ?? NetworkNamespaceState(round)
-        namespaceStates[round.node]?.round = round
-      }
-      if !rounds.isEmpty, worker == nil { worker = try WorkerPool(threads: 1) }
-    } catch {
-      isOutdated = true
-      logIfChanged(error)
+  private func reloadSites() throws {
+    sites = try NetworkTestRound.makeRounds(of: .readExisting(in: directory), in: directory).map {
+      round in
+      let site = sites.first { $0.round.agentCommand == round.agentCommand } ?? Site(round)
+      site.round = round
+      return site
     }
+    if !sites.isEmpty, worker == nil { worker = try WorkerPool(threads: 1) }
+    isOutdated = false
   }
 
   /// Tests the network namespaces one at a time, and then publishes the problems.
-  private func testNetworkNamespaces(
-    _ names: ArraySlice<String>, _ done: @escaping (Duration?) -> Void
-  ) {
-    guard let site = names.first.flatMap({ namespaceStates[$0] }), let worker else {
-      let problems = namespaceStates.sorted { $0.key < $1.key }.flatMap {
-        $1.checks.problems(at: loop.now, peerFix: $1.round.peerFix)
-      }
+  private func test(_ remaining: ArraySlice<Site>, then done: @escaping (Duration?) -> Void) {
+    guard let site = remaining.first, let worker else {
+      let problems = sites.flatMap { $0.checks.problems(at: loop.now, peerFix: $0.round.peerFix) }
       ProcessProblemsFile.set(problems, of: "network")
-      return done(namespaceStates.values.map(\.checks.interval).min() ?? .seconds(10))
+      return done(sites.map(\.checks.interval).min() ?? .seconds(10))
     }
     let round = site.round
-    if (try? round.withNodeNamespace { site.pods?.isIntact }) != true { createPods(of: site) }
+    if (try? round.site.enter { site.pods?.isIntact }) != true { createPods(of: site) }
     guard let pods = site.pods else {
       site.checks.record([.podToPod: lastError ?? "cannot create a test pod"], at: loop.now)
-      return testNetworkNamespaces(names.dropFirst(), done)
+      return test(remaining.dropFirst(), then: done)
     }
     let peers = site.checks.peersToTest(among: Array(round.peers.keys))
     loop.runInBackground(to: worker) {
-      try? round.withNodeNamespace { round.run(from: pods, peers: peers) }
-    } completion: { [weak self] (outcome: NetworkTestRound.Outcome?) in
-      guard let self else { return }
+      try? round.site.enter { round.run(from: pods, peers: peers) }
+    } completion: { [self] (outcome: NetworkTestRound.Outcome?) in
       site.checks.record(outcome?.results ?? [:], at: loop.now)
       site.ingressPorts = outcome?.ingressPorts ?? []
-      testNetworkNamespaces(names.dropFirst(), done)
+      test(remaining.dropFirst(), then: done)
     }
   }
 
-  private func createPods(of site: NetworkNamespaceState) {
+  private func createPods(of site: Site) {
     site.listener.take()?.close()
     site.pods = nil
     do {
-      let round = site.round
-      let pods = try round.withNodeNamespace {
-        try NetworkCheckPods(round.settings, directory: directory.run)
+      let pods = try site.round.site.enter {
+        try NetworkCheckPods(site.round.settings, directory: directory.run)
       }
       site.listener = try TCPListener(pods.listen(), at: .anyV4, loop: loop) {
         [unowned site] client, _ in

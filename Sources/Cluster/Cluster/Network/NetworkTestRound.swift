@@ -10,21 +10,16 @@ import NodeNetworkCore
 
 /// One round of connectivity tests from a node's test pods, with its targets. Its methods block.
 struct NetworkTestRound: Sendable {
-  let node: String
+  let plan: ClusterPlan
+  let site: ClusterNetwork.NodeNetworkNamespace
   let agentCommand: [String]
   let settings: NetworkSettings
-  /// The other nodes by name.
-  let peers: [String: Peer]
-  let peerFix: String
-  private let namespace: String?
-  private let address: IPAddress
-  private let nameServer: IPAddress
-  private let apiService: IPEndpoint
+  /// The cluster's nodes by name.
+  let peers: [String: (address: IPAddress, pods: IPRange)]
+  let nameServer: IPAddress
 
-  struct Peer: Sendable {
-    let address: IPAddress
-    let testPod: IPAddress
-  }
+  var node: String { site.nodes[0] }
+  var apiService: IPEndpoint { IPEndpoint(plan.apiServiceAddress, port: 443) }
 
   struct Outcome: Sendable {
     var results: [NetworkChecks.Check: String?] = [:]
@@ -37,29 +32,25 @@ struct NetworkTestRound: Sendable {
   {
     guard let network = plan.activeNetwork(in: directory), !plan.nodeSettings.usesCNIPlugins
     else { return [] }
-    var nodes: [String: Peer] = [:]
+    var peers: [String: (address: IPAddress, pods: IPRange)] = [:]
     for site in network.networkNamespaces {
-      nodes[site.nodes[0]] = Peer(site.address, pods: plan.podRanges(ofNode: site.index)[0])
+      peers[site.nodes[0]] = (site.address, plan.podRanges(ofNode: site.index)[0])
     }
-    for host in try plan.otherHosts(in: directory) where host.roles.contains(.node) {
-      nodes[host.name] = plan.clusterRanges[0].subnet(host.podRangeIndex, prefixLength: 24).map {
-        Peer(.v4(host.address), pods: $0)
-      }
+    for host in try plan.otherHosts(in: directory) {
+      if let pods = plan.podRange(of: host) { peers[host.name] = (.v4(host.address), pods) }
     }
     let table = try plan.table(in: directory)
     return try network.networkNamespaces.map { site in
-      let (node, command) = (site.nodes[0], table[site.nodes[0]]?.command ?? [])
+      let command = table[site.nodes[0]]?.command ?? []
       let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
       return NetworkTestRound(
-        node: node, agentCommand: command, settings: try flags.networkSettings(),
-        peers: nodes.filter { $0.key != node }, peerFix: peerFailureAdvice(for: plan),
-        namespace: site.namespace, address: site.address, nameServer: network.nameServer,
-        apiService: IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443))
+        plan: plan, site: site, agentCommand: command, settings: try flags.networkSettings(),
+        peers: peers, nameServer: network.nameServer)
     }
   }
 
-  /// Returns the advice for the case in which nodes can reach each other but their pods cannot.
-  private static func peerFailureAdvice(for plan: ClusterPlan) -> String {
+  /// The advice for the case in which nodes can reach each other but their pods cannot.
+  var peerFix: String {
     let firewalls = "check the hosts' firewalls and routes; see 'keelson help host-networks'"
     guard plan.membership != nil else { return firewalls }
     let overlay = plan.network.overlay
@@ -72,11 +63,6 @@ struct NetworkTestRound: Sendable {
       + "settings set --overlay vxlan' on a control plane host\notherwise, " + firewalls
   }
 
-  func withNodeNamespace<Value>(_ body: () throws -> Value) throws -> Value {
-    guard let namespace else { return try body() }
-    return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
-  }
-
   /// Runs the checks. Those that depend on a failed one are skipped, so that a round stays short.
   func run(from pods: NetworkCheckPods, peers selected: [String]) -> Outcome {
     var outcome = Outcome(ingressPorts: IngressServer.lastStartedPorts())
@@ -87,7 +73,7 @@ struct NetworkTestRound: Sendable {
         outcome.results[check] = .some(nil)
         return value
       } catch {
-        outcome.results[check] = (error as? Errno)?.description.lowercased() ?? "\(error)"
+        outcome.results[check] = error.probeFailure
         return nil
       }
     }
@@ -101,30 +87,30 @@ struct NetworkTestRound: Sendable {
     let localPod = pods.server.addresses[0]
     check(.podToPod) { try NetworkCheckPods.requestIngressPorts(localPod, from: pods.client) }
     check(.hostToPod) { try NetworkCheckPods.requestIngressPorts(localPod, from: nil) }
-    check(.dns) { try pods.client.sendDNSQuery(apiService.address.reverseName, at: nameServer) }
+    check(.dns) { try queryDNS(from: pods.client) }
     check(.service) { try pods.client.connect(to: apiService) }
-    checkIngress(of: node, at: address, ports: outcome.ingressPorts)
+    checkIngress(of: node, at: site.address, ports: outcome.ingressPorts)
     for name in selected {
       guard let peer = peers[name] else { continue }
+      let server = NetworkCheckPods.serverAddress(in: peer.pods)
       let ports = check(.podToPeer(name)) {
-        try NetworkCheckPods.requestIngressPorts(peer.testPod, from: pods.client)
+        try NetworkCheckPods.requestIngressPorts(server, from: pods.client)
       }
       guard let ports else { continue }
-      check(.hostToPeer(name)) { try NetworkCheckPods.requestIngressPorts(peer.testPod, from: nil) }
+      check(.hostToPeer(name)) { try NetworkCheckPods.requestIngressPorts(server, from: nil) }
       checkIngress(of: name, at: peer.address, ports: ports ?? [])
     }
     return outcome
   }
-}
 
-extension NetworkTestRound.Peer {
-  fileprivate init(_ address: IPAddress, pods: IPRange) {
-    self.init(address: address, testPod: NetworkCheckPods.serverAddress(in: pods))
+  /// Sends a reverse lookup, which the DNS server answers itself, whatever the cluster domain is.
+  func queryDNS(from pod: TestPod) throws {
+    let labels = plan.apiServiceAddress.octets.reversed().map { "\($0)." }
+    try pod.sendDNSQuery(labels.joined() + "in-addr.arpa", at: nameServer)
   }
 }
 
-extension IPAddress {
-  /// The name for a reverse lookup of an IPv4 address. The cluster's DNS server responds to it
-  /// itself, whatever the cluster domain is.
-  var reverseName: String { octets.reversed().map { "\($0)." }.joined() + "in-addr.arpa" }
+extension Error {
+  /// The reason for a failed connection, as the end of a sentence.
+  var probeFailure: String { (self as? Errno)?.description.lowercased() ?? "\(self)" }
 }

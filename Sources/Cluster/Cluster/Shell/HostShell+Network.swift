@@ -19,19 +19,15 @@ extension HostShell {
       func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }
       state.network.usedPorts = Set(ports).filter { !isFree($0) }
       // These ports are below the node port range and the ephemeral port range.
-      let candidates = Set(
-        (0..<(state.network.usedPorts.isEmpty ? 0 : 48)).map { _ in
-          UInt16(20_000 + Machine.randomUInt64() % 3000 * 3)
-        })
-      state.network.sparePorts = candidates.filter {
-        isFree($0) && isFree($0 + 1) && isFree($0 + 2)
+      let candidates = (0..<(state.network.usedPorts.isEmpty ? 0 : 48)).map { _ in
+        UInt16(20_000 + Machine.randomUInt64() % 3000 * 3)
       }
+      state.network.sparePorts = Set(candidates).filter { ($0...$0 + 2).allSatisfy(isFree) }
     case .inspect(let plan):
       let network = ClusterNetwork(plan, directory: directory)
       if Machine.userID == 0, plan.membership == nil {
-        (state.network.exists, state.network.isBridgeTaken) = (
-          try network.exists(), try network.bridge?.lookUpOwner() == .anotherCluster
-        )
+        state.network.exists = try network.exists()
+        state.network.isBridgeTaken = try network.bridge?.lookUpOwner() == .anotherCluster
       }
       state.network.containerProblem =
         NodeDirectory(directory.path).containerSupportError()?.message
@@ -43,42 +39,62 @@ extension HostShell {
       let preflight = HostPreflight(plan: plan, directory: directory)
       // Prefer a peer that is reachable without a router. While the hosts move to another subnet,
       // some are still listed with their old addresses.
-      try preflight.run(
-        towards: try peers.first { try preflight.nonLocalPeerProblems($0).isEmpty } ?? peers.first,
-        changing: old)
+      let peer = try peers.first { try preflight.nonLocalPeerProblems($0).isEmpty } ?? peers.first
+      try preflight.run(towards: peer, changing: old)
     case .checkAddressUnused(let membership):
-      guard let address = membership.apiAddress,
-        try !AddressConflictDetector.addressesInUse(
-          among: [address], onLinkOf: membership.host.address
-        ).isEmpty
-      else { return }
-      throw Self.addressInUse(address)
-    case .checkAPIPortUnused(let membership):
-      if let address = membership.apiAddress, try Self.responds(at: address) {
-        throw Self.addressInUse(address)
+      try Self.requireUnused(membership.apiAddress) {
+        try !AddressConflictDetector.addressesInUse(among: [$0], onLinkOf: membership.host.address)
+          .isEmpty
       }
+    case .checkAPIPortUnused(let membership):
+      try Self.requireUnused(membership.apiAddress, isUsed: Self.responds)
     case .create(let plan): try ClusterNetwork(plan, directory: directory).create()
     case .remove(let plan): try ClusterNetwork(plan, directory: directory).remove()
+    case .probePodNetwork(let index): try podNetworkCheck?.probes[index]()
+    case .endPodTest: try podNetworkCheck.take()?.removePods()
     case .removeTestPods: try PodNetworkCheck.removeLeftovers(in: directory)
     case .updatePodRoutes(let plan):
-      try PodRoutes(state.files.environment.includingSidecars(in: plan))?.synchronize(in: directory)
-    case .removePodRoutes(let plan): try PodRoutes(plan)?.remove()
+      let current = state.files.environment.includingSidecars(in: plan)
+      try current.setPodRoutes(to: current.otherHosts(in: state.files.history))
+    case .removePodRoutes(let plan): try plan.setPodRoutes(to: [])
     case .releaseAPIAddress(let membership): try APIVirtualIP(membership)?.release()
     case .updateFirewall(let plan, let isQuiet):
-      HostFirewall(plan: plan, directory: directory).synchronize(steps: isQuiet ? nil : steps)
-    case .removeFirewallRules(let plan):
-      try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps)
+      HostFirewall(directory: directory).synchronize(with: plan, steps: isQuiet ? nil : steps)
+    case .removeFirewallRules: try HostFirewall(directory: directory).removeRules(steps: steps)
     }
   }
 
-  private static func addressInUse(_ address: IPv4Address) -> CommandError {
-    CommandError(
+  /// Creates the test pods. Up to three other hosts are tested, if they respond and have test pods.
+  func startPodTest(of plan: ClusterPlan, includesOtherHosts: Bool, _ state: inout HostState)
+    async throws
+  {
+    let rounds = try NetworkTestRound.makeRounds(of: plan, in: directory)
+    guard let first = rounds.first, let last = rounds.last else {
+      let hasNetwork = plan.network.isOn && !plan.nodes.isEmpty
+      state.network.podTest = hasNetwork ? (0, "not tested, because CNI plugins provide it") : nil
+      return
+    }
+    let others = includesOtherHosts ? try plan.otherHosts(in: directory) : []
+    let hosts = Array(others.filter { $0.roles.contains(.node) }.prefix(3))
+    try await perform(.fetchHealth(plan, hosts), &state)
+    let names = hosts.map(\.name).filter { state.reports[$0]?.hasTestPods == true }
+    let check = try PodNetworkCheck(in: directory)
+    podNetworkCheck = check
+    let summary = try check.prepare(first, last, hosts: names)
+    state.network.podTest = (check.probes.count, summary)
+  }
+
+  private static func requireUnused(_ address: IPv4Address?, isUsed: (IPv4Address) throws -> Bool)
+    throws
+  {
+    guard let address, try isUsed(address) else { return }
+    throw CommandError(
       "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
   /// Returns whether a host accepts or refuses a connection, which a host on the link does
   /// immediately. No data is sent.
-  private static func responds(at address: IPv4Address) throws -> Bool {
+  private static func responds(at address: IPv4Address) -> Bool {
     do {
       try Socket.connect(to: address, port: HostMembership.apiPort, within: .milliseconds(200))
       return true

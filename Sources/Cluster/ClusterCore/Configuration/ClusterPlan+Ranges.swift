@@ -24,11 +24,16 @@ extension ClusterPlan {
     return clusterRanges.compactMap { $0.subnet(number, prefixLength: $0.family == .v4 ? 24 : 64) }
   }
 
+  /// Returns the IPv4 addresses of another host's pods, or nil if it has no node.
+  public func podRange(of host: Host) -> IPRange? {
+    host.roles.contains(.node) ? clusterRanges[0].subnet(host.podRangeIndex, prefixLength: 24) : nil
+  }
+
   /// Whether the Service ranges are those that components use without a flag.
   var hasDefaultServiceRanges: Bool { serviceRanges == [IPRange(NetworkPlan().serviceRange)] }
 
   /// The address of the Service `kubernetes`.
-  var apiServiceAddress: IPAddress { serviceRanges[0].first.advanced(by: 1) }
+  public var apiServiceAddress: IPAddress { serviceRanges[0].first.advanced(by: 1) }
 
   private static func dualStackRanges(_ ipv4: IPv4Range, _ ipv6: IPRange?) -> [IPRange] {
     [IPRange(ipv4), ipv6].compactMap(\.self)

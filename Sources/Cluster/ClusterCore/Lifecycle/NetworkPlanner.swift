@@ -56,20 +56,18 @@ struct NetworkPlanner: Sendable {
   /// Nodes that have run without a network stay in the host's namespace.
   private func connect(_ plan: ClusterPlan, hasRun: Bool, _ done: @escaping Completion) -> HostStep
   {
-    var changed = plan
-    changed.network.isOn = true
-    changed.network.hostNodeCount =
-      plan.network.hostNodeCount
-      ?? max(1, hasRun ? (earlier?.inactive?.nodes ?? earlier?.nodes ?? []).count : 0)
-    let connected = changed
+    let earlierNodes = hasRun ? earlier?.inactive?.nodes ?? earlier?.nodes ?? [] : []
+    var connected = plan
+    connected.network.isOn = true
+    connected.network.hostNodeCount = plan.network.hostNodeCount ?? max(1, earlierNodes.count)
+    let undo: HostStep = [.network(.remove(connected)), save(plan)]
     let checkOverlap = HostStep.network(.findOverlap(plan)).check {
       if let overlap = $0.network.overlap {
         throw CommandError(overlap, advice: ClusterPlan.overlapAdvice)
       }
     }
     let creation = create(connected).recovering { error in
-      let undo: HostStep = [.network(.remove(connected)), save(plan)]
-      return undo.check { _ in
+      undo.check { _ in
         throw CommandError(
           "cannot create the cluster network: \(error.messageWithoutAdvice)",
           advice: "fix the error, then run 'keelson up' again; see 'keelson doctor'")

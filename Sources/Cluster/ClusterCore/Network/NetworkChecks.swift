@@ -41,9 +41,9 @@ public struct NetworkChecks: Sendable {
 
   public var interval: Duration { failures.isEmpty ? .seconds(10) : .seconds(3) }
 
-  /// Selects the other nodes for the next round. A node stays selected while its checks fail.
-  public mutating func peersToTest(among others: [String]) -> [String] {
-    let sorted = others.sorted()
+  /// Selects other nodes for the next round. A node stays selected while its checks fail.
+  public mutating func peersToTest(among nodes: [String]) -> [String] {
+    let sorted = nodes.sorted()
     let ring = sorted.filter { $0 > node } + sorted.filter { $0 < node }
     guard ring.count > 3 else { return ring }
     let rest = Array(ring.dropFirst(2))
@@ -76,36 +76,26 @@ public struct NetworkChecks: Sendable {
   }
 
   private func problem(_ check: Check, reason: String, peerFix: String) -> OperationalProblem {
-    let fix =
+    let pods = "the pods of \(node)"
+    let (kind, fault): (OperationalProblem.Kind, String) =
+      switch check {
+      case .podToPod: (.podNetwork, "\(pods) cannot reach each other")
+      case .hostToPod: (.podNetwork, "\(node) cannot reach its own pods")
+      case .dns: (.clusterDNS, "\(pods) cannot reach the cluster DNS")
+      case .service: (.service, "\(pods) cannot reach the Service \"kubernetes\"")
+      case .podToPeer(let peer): (.peerNetwork, "\(pods) cannot reach the pods of \(peer)")
+      case .hostToPeer(let peer): (.peerNetwork, "\(node) cannot reach the pods of \(peer)")
+      case .ingress(let peer, let port):
+        (.peerIngress, "the Ingress port \(port) of \(peer) is no longer reachable from \(node)")
+      }
+    let localFix =
       "check 'nft list ruleset', 'iptables-save', 'ip rule' and 'ip route' on that host; see "
       + "'keelson help host-networks'"
-    return switch check {
-    case .podToPod:
-      OperationalProblem(
-        .podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
-    case .hostToPod:
-      OperationalProblem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
-    case .dns:
-      OperationalProblem(
-        .clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
-    case .service:
-      OperationalProblem(
-        .service, "the pods of \(node) cannot reach the Service \"kubernetes\": \(reason)", fix: fix
-      )
-    case .podToPeer(let peer):
-      OperationalProblem(
-        .peerNetwork, subject: peer,
-        "the pods of \(node) cannot reach the pods of \(peer): \(reason)", fix: peerFix)
-    case .hostToPeer(let peer):
-      OperationalProblem(
-        .peerNetwork, subject: peer, "\(node) cannot reach the pods of \(peer): \(reason)",
-        fix: peerFix)
-    case .ingress(let peer, let port):
-      OperationalProblem(
-        .peerIngress, subject: peer,
-        "the Ingress port \(port) of \(peer) is no longer reachable from \(node): \(reason)",
-        fix: "open the port in the firewalls of \(peer)\nif you closed it on purpose, run "
-          + "'keelson up --restart' on each node that reports it")
-    }
+    let peer = check.peer ?? ""
+    let portFix =
+      "open the port in the firewalls of \(peer)\nif you closed it on purpose, run "
+      + "'keelson up --restart' on each node that reports it"
+    let fix = kind == .peerIngress ? portFix : kind == .peerNetwork ? peerFix : localFix
+    return OperationalProblem(kind, subject: peer, "\(fault): \(reason)", fix: fix)
   }
 }

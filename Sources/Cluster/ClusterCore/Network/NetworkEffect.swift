@@ -22,6 +22,11 @@ public enum NetworkEffect: Sendable {
   case checkAPIPortUnused(HostMembership)
   case create(ClusterPlan)
   case remove(ClusterPlan)
+  /// Throws unless one connection of `network.podTest` works.
+  case probePodNetwork(Int)
+  /// Removes the pods of `network.podTest`.
+  case endPodTest
+  /// Removes the supervisor's test pods, and those of an interrupted test.
   case removeTestPods
   case updatePodRoutes(ClusterPlan)
   case removePodRoutes(ClusterPlan)
@@ -48,5 +53,35 @@ extension HostState {
     /// The runtime of the first node's agent, if one has run without `keelson up`.
     public var firstNodeRuntime = RuntimeClass.containers
     public var overlap: String?
+    /// The number of connections to test, and the result if all work. Nil without a pod network.
+    public var podTest: (probeCount: Int, summary: String)?
+  }
+}
+
+extension HostStep {
+  /// Tests the pod network with real packets, and sets `network.podTest`. Throws if a connection
+  /// still fails after `timeout`.
+  public static func testPodNetwork(
+    of plan: ClusterPlan, includesOtherHosts: Bool, timeout: Duration
+  ) -> HostStep {
+    HostStep.peer(.testPodNetwork(plan, includesOtherHosts: includesOtherHosts)).then { host in
+      .forEach(0..<(host.network.podTest?.probeCount ?? 0)) { index in
+        .decide { probePodNetwork(index, attempt: 1, until: $0.clock.instant + timeout) }
+      }
+    }.finally(.network(.endPodTest))
+  }
+
+  /// Repeats a failing probe, because the proxies may not have the newest routes and endpoints yet.
+  /// It gets three attempts, however slow the host is.
+  private static func probePodNetwork(_ index: Int, attempt: Int, until deadline: Instant)
+    -> HostStep
+  {
+    HostStep.network(.probePodNetwork(index)).recovering { error in
+      .decide { host in
+        guard attempt < 3 || host.clock.instant < deadline else { throw error }
+        let retry = probePodNetwork(index, attempt: attempt + 1, until: deadline)
+        return [.sleep(.milliseconds(min(25 * attempt, 500))), retry]
+      }
+    }
   }
 }

@@ -41,9 +41,8 @@ struct HostPreflight {
       let hostAddresses = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
       throw CommandError(
         "this host does not have the address \(address)",
-        advice:
-          "set --address to one of: \(hostAddresses.joined(separator: ", ")); for a public address behind NAT, "
-          + "use --external-address")
+        advice: "set --address to one of: \(hostAddresses.joined(separator: ", ")); for a public "
+          + "address behind NAT, use --external-address")
     }
     var membership = HostMembership(
       host: host, hostNetwork: IPv4Range(address, prefixLength: entry.prefixLength))
@@ -67,14 +66,9 @@ struct HostPreflight {
 
   /// `peer` is a host that is already in the cluster. `running` is the host's plan before a change.
   func run(towards peer: IPv4Address?, changing running: ClusterPlan? = nil) throws {
-    let membership = try plan.requireMembership()
-    // The host agent of a host without a control plane serves its health on the bootstrap port.
-    let ownPorts: [UInt16] =
-      (running.map(Self.ports) ?? []).map(\.port)
-      + (running?.membership == nil ? [] : [HostMembership.hostAgentPort])
     let failures =
-      try (running?.nodes.isEmpty == false ? nonLocalPeerProblems(peer) : nodeFailures(peer))
-      + controlPlaneFailures(membership) + portFailures(except: ownPorts)
+      try (running?.nodes.isEmpty == false ? [] : nodeFailures()) + nonLocalPeerProblems(peer)
+      + controlPlaneFailures(plan.requireMembership()) + portFailures(changing: running)
     guard failures.isEmpty else {
       throw CommandError(
         "preflight checks failed for this host (roles: \(plan.roles)):"
@@ -87,16 +81,14 @@ struct HostPreflight {
   func nodeProblems() throws -> [CommandError] {
     var problems: [CommandError] = []
     let runtime = OCIRuntime.isInstalled("crun") ? "crun" : "runc"
-    let missing = [(runtime, runtime), ("nft", "nftables")].filter {
-      Process.findExecutable($0.0, path: SubprocessResult.searchPath) == nil
+    let missing = [(program: runtime, package: runtime), ("nft", "nftables")].filter {
+      Process.findExecutable($0.program, path: SubprocessResult.searchPath) == nil
     }
     if let blocker = NodeDirectory(directory.path).containerSupportError() {
-      problems.append(
-        missing.isEmpty
-          ? CommandError(blocker.message)
-          : CommandError(
-            "\(missing.map(\.0).joined(separator: " and ")) not found",
-            advice: "run apt-get install -y " + missing.map(\.1).joined(separator: " ")))
+      let installation = CommandError(
+        "\(missing.map(\.program).joined(separator: " and ")) not found",
+        advice: "run apt-get install -y " + missing.map(\.package).joined(separator: " "))
+      problems.append(missing.isEmpty ? CommandError(blocker.message) : installation)
     }
     if plan.network.proxyMode == .ipvs, !ProxyKernelWriter.hasIPVS {
       problems.append(CommandError("the kernel has no IPVS support", advice: "run modprobe ip_vs"))
@@ -104,21 +96,22 @@ struct HostPreflight {
     problems += plan.routingProblems
     // The bridge of a running cluster is a network of the host, so it would count as an overlap.
     if try plan.activeNetwork(in: directory)?.exists() != true,
-      let validationError = try plan.rangeOverlapMessage()
+      let overlap = try plan.rangeOverlapMessage()
     {
-      let command = plan.membership == nil ? "up" : "init"
-      problems.append(
-        CommandError(
-          validationError,
-          advice:
-            "remove that network, or run 'keelson \(command)' with a different --cluster-cidr or --service-cidr"
-        ))
+      let advice =
+        "remove that network, or run 'keelson \(plan.membership == nil ? "up" : "init")' "
+        + "with a different --cluster-cidr or --service-cidr"
+      problems.append(CommandError(overlap, advice: advice))
     }
     return problems
   }
 
-  private func nodeFailures(_ peer: IPv4Address?) throws -> [String] {
-    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
+  private var runsContainers: Bool {
+    plan.roles.contains(.node) && plan.nodeSettings.runtime == .containers
+  }
+
+  private func nodeFailures() throws -> [String] {
+    guard runsContainers else { return [] }
     var failures = try nodeProblems().map {
       $0.message + ($0.advice.isEmpty ? "" : ": " + $0.advice)
     }
@@ -126,14 +119,14 @@ struct HostPreflight {
     if try kernel.link(named: BridgeLayout.name) != nil {
       failures.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
-    return try failures + nonLocalPeerProblems(peer)
+    return failures
   }
 
   func nonLocalPeerProblems(_ peer: IPv4Address?) throws -> [String] {
-    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
+    guard let peer, runsContainers, plan.network.overlay == .hostRoutes, !plan.network.bgp.isEnabled
+    else { return [] }
     var kernel = try NetlinkSocket(.route)
-    let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled
-    guard let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil else { return [] }
+    guard kernel.route(to: .v4(peer))?.gateway != nil else { return [] }
     return [
       "there is a router between this host and \(peer): "
         + "run 'keelson settings set --overlay vxlan' on a control plane host"
@@ -149,13 +142,12 @@ struct HostPreflight {
     guard let address = membership.apiAddress else { return failures }
     if Machine.userID != 0 { failures.append("assigning the API virtual IP requires root") }
     let network = membership.hostNetwork
-    let broadcast = network.first.bits | UInt32.max >> UInt32(network.prefixLength)
-    let isReserved =
-      network.prefixLength < 31 && [network.first.bits, broadcast].contains(address.bits)
-    if !network.contains(address) || address == membership.host.address || isReserved {
+    let reserved = network.prefixLength < 31 ? [network.first, IPRange(network).last.ipv4] : []
+    if !network.contains(address) || address == membership.host.address
+      || reserved.contains(address)
+    {
       failures.append(
-        "--api-address \(address) must be an unused address in this host's subnet "
-          + "\(membership.hostNetwork)")
+        "--api-address \(address) must be an unused address in this host's subnet \(network)")
     }
     return failures
   }
@@ -169,7 +161,10 @@ struct HostPreflight {
     return ports
   }
 
-  private func portFailures(except ownPorts: [UInt16]) -> [String] {
+  private func portFailures(changing running: ClusterPlan?) -> [String] {
+    var ownPorts = running.map(Self.ports)?.map(\.port) ?? []
+    // The host agent of a host without a control plane serves its health on the bootstrap port.
+    if running?.membership != nil { ownPorts.append(HostMembership.hostAgentPort) }
     let added = Self.ports(of: plan).filter { !ownPorts.contains($0.port) }
     return added.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
       "port \($0.port), required by \($0.process), is in use: "
