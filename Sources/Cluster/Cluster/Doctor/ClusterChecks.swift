@@ -32,9 +32,10 @@ struct ClusterChecks {
   }
 
   private func checkPodNetwork() async throws {
-    let check = PodNetworkCheck(
-      plan: plan, directory: directory, loop: loop, includesOtherHosts: true)
-    guard let result = try await check.run(timeout: .seconds(5)) else { return }
+    let test = HostStep.testPodNetwork(of: plan, includesOtherHosts: true, timeout: .seconds(5))
+    guard let result = try await directory.run(test, loop: loop).network.podTest?.summary else {
+      return
+    }
     guard plan.nodeSettings.usesCNIPlugins else { return report.pass(result) }
     report.warn(result, fix: "test connections between your pods with 'keelson net check'")
   }

@@ -30,11 +30,7 @@ extension HostShell {
       let observed = try await hosts.concurrentMap { await endpoint.fetchHealth($0, plan: plan) }
       state.reports = observed.reduce(into: [:]) { $0[$1.name] = $1.report }
     case .testPodNetwork(let plan, let includesOtherHosts):
-      let check = PodNetworkCheck(
-        plan: plan, directory: directory, loop: loop, includesOtherHosts: includesOtherHosts)
-      if let result = try await check.run(timeout: .seconds(20)) {
-        steps.printStep("pod network", result)
-      }
+      try await startPodTest(of: plan, includesOtherHosts: includesOtherHosts, &state)
     case .updateElectionPeers(let peers): updateElectionPeers?(peers)
     }
   }

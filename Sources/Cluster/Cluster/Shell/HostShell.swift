@@ -27,6 +27,7 @@ final class HostShell {
   var startedSupervisor: Process?
   var newKeys: (host: PrivateKey, dns: PrivateKey)?
   var purge: ClusterPurge?
+  var podNetworkCheck: PodNetworkCheck?
   private var state: HostState?
 
   final class HeldFile {

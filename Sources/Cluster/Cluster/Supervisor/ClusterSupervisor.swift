@@ -166,7 +166,7 @@ final class ClusterSupervisor {
       program.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
       (program.environment, program.deathSignal) = (Self.environment, .kill)
       _ = try Process.spawn(program)
-    case .updateFirewall: state.isTriggered ? firewall.checkAllTables() : firewall.poll()
+    case .updateFirewall: try firewall.check(isForced: state.isTriggered)
     case .updateFileCopies:
       // All API servers have the same flags.
       let copies = ReloadedFileCopies(rows.flatMap(\.arguments), in: directory)

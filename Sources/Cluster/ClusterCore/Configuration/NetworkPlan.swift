@@ -1,11 +1,11 @@
 public import Base
-public import JSON
+import JSON
 import NodeAgentCore
 public import NodeNetworkCore
 
 /// The stored settings of the network between this host's nodes. The defaults match a cluster that
 /// was created before networking was supported.
-public struct NetworkPlan: Hashable, Sendable {
+public struct NetworkPlan: Hashable, JSONRecord {
   /// Whether the network was created at the cluster's last start. The other settings are stored
   /// either way.
   public var isOn = false
@@ -36,54 +36,43 @@ public struct NetworkPlan: Hashable, Sendable {
 
   public init() {}
 
-  public init?(_ json: JSONValue) {
-    guard let isOn = json["isOn"]?.bool,
-      let range = json["nodeCIDR"]?.string.flatMap({ IPv4Range($0) }),
-      range.prefixLength <= Self.prefixLengthMax,
-      let overlay = json["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
-      let scheduler = json["ipvsScheduler"]?.string.flatMap(IPVSScheduler.init(rawValue:))
-    else { return nil }
-    self.isOn = isOn
-    hostNodeCount = json["hostNodes"]?.int64.map { max(1, Int($0)) }
-    nodeRange = range
-    if let stored = json["serviceCIDR"] {
-      guard let range = IPv4Range.decode(stored), range.prefixLength <= Self.servicePrefixLengthMax
-      else { return nil }
-      serviceRange = range
-    }
-    if let stored = json["ipv6"], stored != .null {
-      guard let ipv6 = IPv6Plan(stored) else { return nil }
-      self.ipv6 = ipv6
-    }
-    self.overlay = overlay
-    if let stored = json["bgp"] {
-      let texts = stored["peers"]?.array ?? []
-      bgp.peers = texts.compactMap { $0.string.flatMap { BGPPeer($0) } }
-      guard bgp.peers.count == texts.count,
-        let number = stored["as"]?.int64.flatMap({ BGPSettings.parseASNumber("\($0)") })
-      else { return nil }
-      bgp.asNumber = number
-    }
-    proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
-    self.scheduler = scheduler
-    enforcesPolicies = json["policy"] != false
-    addsFirewallRules = json["firewallRules"] != false
-    stubDomains = (json["stubDomains"]?.array ?? []).compactMap(\.string)
-    trustedRanges = (json["trustedCIDRs"]?.array ?? []).compactMap {
-      $0.string.flatMap { IPRange($0) }
-    }
+  public static let jsonDefaults = NetworkPlan()
+  public static let jsonMembers: Members = [
+    .required("isOn", \.isOn), .optional("hostNodes", \.hostNodeCount) { $0.map { max(1, $0) } },
+    .required("ipv6", \.ipv6).unlessMissing,
+    .required("nodeCIDR", \.nodeRange) { $0.prefixLength <= prefixLengthMax ? $0 : nil },
+    .required("overlay", \.overlay), .optional("proxyMode", \.proxyModeName),
+    .required("ipvsScheduler", \.scheduler), .optional("policy", \.enforcesPolicies),
+    .optional("firewallRules", \.addsFirewallRules),
+    .required("serviceCIDR", \.serviceRange) {
+      $0.prefixLength <= servicePrefixLengthMax ? $0 : nil
+    }.unlessMissing,
+    .required("bgp", \.bgp).unlessMissing, .optional("stubDomains", \.stubDomains),
+    .optional("trustedCIDRs", \.trustedRanges),
+  ]
+
+  var proxyModeName: String {
+    get { proxyMode?.rawValue ?? "auto" }
+    set { proxyMode = ProxyMode(rawValue: newValue) }
   }
+}
 
-  var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
+extension UInt32: JSONRepresentable {}
+extension OverlayMode: JSONRepresentable {}
+extension IPVSScheduler: JSONRepresentable {}
+extension BGPPeer: JSONStringRepresentable {}
 
-  public var json: JSONValue {
-    [
-      "isOn": isOn.json, "hostNodes": hostNodeCount.json, "ipv6": ipv6.json,
-      "nodeCIDR": nodeRange.json, "overlay": overlay.rawValue.json, "proxyMode": proxyModeName.json,
-      "ipvsScheduler": scheduler.rawValue.json, "policy": enforcesPolicies.json,
-      "firewallRules": addsFirewallRules.json, "serviceCIDR": serviceRange.json,
-      "bgp": ["as": Int64(bgp.asNumber).json, "peers": bgp.peers.map(\.description).json],
-      "stubDomains": stubDomains.json, "trustedCIDRs": trustedRanges.map(\.description).json,
-    ]
+extension BGPSettings: JSONRecord {
+  public static let jsonDefaults = BGPSettings()
+  public static let jsonMembers: Members = [
+    .required("as", \.asNumber) { parseASNumber("\($0)") },
+    .strictList("peers", \.peers).unlessMissing,
+  ]
+}
+
+extension JSONRecordMember {
+  /// Keeps the property's default if the member is missing, but still rejects an invalid value.
+  fileprivate var unlessMissing: Self {
+    Self(name: name, read: { $0.isNull || read($0, &$1) }, write: write)
   }
 }

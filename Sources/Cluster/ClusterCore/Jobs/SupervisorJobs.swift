@@ -23,7 +23,9 @@ public enum SupervisorJobs {
         .with { $0.firstDelay = repairInterval },
       repair("rotate the logs", .supervisor(.rotateLogs)).with { $0.firstDelay = repairInterval },
       HostJob("update the host firewall", every: .seconds(1), .supervisor(.updateFirewall)).with {
-        ($0.triggers, $0.firstDelay) = ([.configuration], .seconds(1))
+        ($0.triggers, $0.firstDelay, $0.retryDelay) = ([.configuration], .seconds(1), .seconds(1))
+        // A restart of the firewall can cause a brief failure.
+        ($0.isReported, $0.reportDelay) = (true, repairInterval)
       },
       HostJob("test the pod network", .supervisor(.testPodNetwork)),
       HostJob("copy the API servers' files", .supervisor(.updateFileCopies)).with {

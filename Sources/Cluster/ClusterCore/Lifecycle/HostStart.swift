@@ -118,12 +118,15 @@ public struct HostStart: Sendable {
   }
 
   private func checkPodNetwork(of plan: ClusterPlan) -> HostStep {
-    HostStep.peer(.testPodNetwork(plan, includesOtherHosts: origin == .join)).recovering { error in
+    @Sendable func test(_ plan: ClusterPlan) -> HostStep {
+      .testPodNetwork(of: plan, includesOtherHosts: origin == .join, timeout: .seconds(20))
+    }
+    return test(plan).recovering { error in
       .withPlan { current, _ in
         guard current.network.overlay != plan.network.overlay else { throw error }
-        return .peer(.testPodNetwork(current, includesOtherHosts: origin == .join))
+        return test(current)
       }
-    }
+    }.then { $0.network.podTest.map { .report("pod network", $0.summary) } ?? [] }
   }
 
   /// Throws `error`, or its cause if this host's clock is earlier than the creation of the

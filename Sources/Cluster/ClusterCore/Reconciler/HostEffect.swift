@@ -135,7 +135,7 @@ public enum PeerEffect: Sendable {
   case probeAPIAddress(ClusterPlan, IPv4Address, path: String, timeout: Duration)
   /// Sets `reports` to the health reports of those of the hosts that respond.
   case fetchHealth(ClusterPlan, [Host])
-  /// Tests the pod network with real packets, and reports the result.
+  /// Creates the pods for a test of the pod network. Sets `network.podTest`.
   case testPodNetwork(ClusterPlan, includesOtherHosts: Bool)
   /// Sets the other candidates in the host agent's election of the API virtual IP.
   case updateElectionPeers([IPv4Address])
