@@ -24,22 +24,19 @@ public struct ClusterCommandLines {
 
   /// All processes, in start order.
   public var table: ProcessTable {
-    var rows = plan.members.map { processTableRow($0.name, ["store", "serve"] + storeFlags($0)) }
+    var rows = plan.members.map { row($0.name, ["store", "serve"] + storeFlags($0)) }
     let controlPlane =
-      plan.apiServers.map { processTableRow($0.name, ["apiserver"] + serverFlags($0)) }
-      + plan.components.map { processTableRow($0.name, [$0.role.rawValue] + componentFlags($0)) }
+      plan.apiServers.map { row($0.name, ["apiserver"] + serverFlags($0)) }
+      + plan.components.map { row($0.name, [$0.role.rawValue] + componentFlags($0)) }
     rows += controlPlane.map {
       .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
     }
     if plan.membership != nil {
-      rows.append(
-        processTableRow(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
+      rows.append(row(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
     }
-    if let network {
-      for site in network.networkNamespaces {
-        rows.append(processTableRow(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
-        rows.append(processTableRow(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
-      }
+    for site in network?.networkNamespaces ?? [] {
+      rows.append(row(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
+      rows.append(row(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
     }
     for (index, node) in plan.nodes.enumerated() {
       let site = network?.networkNamespace(of: node)
@@ -47,37 +44,31 @@ public struct ClusterCommandLines {
       let commonFlags =
         ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
-      rows.append(
-        processTableRow(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
+      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
     }
     for addOn in environment.enabledAddOns(of: plan) {
       guard let arguments = addOn.bundle.process?.arguments else { continue }
-      var row = processTableRow(addOn.files.processName, arguments)
-      row.isAddOn = true
-      rows.append(row)
+      rows.append(row(addOn.files.processName, arguments, isAddOn: true))
     }
     return ProcessTable(rows: rows, program: executable)
   }
 
-  private func processTableRow(_ name: String, _ arguments: [String], at site: Site? = nil)
+  private func row(
+    _ name: String, _ arguments: [String], at site: Site? = nil, isAddOn: Bool = false
+  )
     -> ProcessTable.Row
   {
     // The namespace is part of the command line, so that users who copy the line use it too.
-    let namespacePrefix =
-      site?.namespace.map { [environment.system.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] }
-      ?? []
-    let dropsPrivileges = environment.system.isRoot && ComponentUser(rawValue: arguments[0]) != nil
-    let command =
-      [executable] + arguments + (dropsPrivileges ? [ComponentUser.flag, directory.path] : [])
-    return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
+    let nsenter = environment.system.nsenter ?? "/usr/bin/nsenter"
+    var command =
+      (site?.namespace.map { [nsenter, "--net=\($0)"] } ?? []) + [executable] + arguments
+    if environment.system.isRoot, ComponentUser(rawValue: arguments[0]) != nil {
+      command += [ComponentUser.flag, directory.path]
+    }
+    return ProcessTable.Row(name: name, arguments: command, isAddOn: isAddOn)
   }
 
   // MARK: - Addresses
-
-  /// The flags that list server addresses, which change when a control plane host joins or leaves.
-  static let serverListFlags = [
-    "--endpoints", "--api-servers", "--master", "--history-peers", "--target", "--allow",
-  ]
 
   /// The addresses at which members and API servers listen.
   private var listenAddresses: [IPv4Address] {
@@ -87,11 +78,11 @@ public struct ClusterCommandLines {
   /// The address at which pods and additional nodes reach this host.
   private var routableHost: IPv4Address { plan.routableAddress(in: directory) ?? .loopback }
 
-  private func reachableHostAddress(seenFrom site: Site?) -> IPv4Address {
+  private func hostAddress(seenFrom site: Site?) -> IPv4Address {
     site?.namespace == nil ? .loopback : routableHost
   }
 
-  private func commaSeparatedAPIEndpoints(at host: IPv4Address) -> String {
+  private func apiServers(at host: IPv4Address) -> String {
     plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
   }
 
@@ -99,7 +90,7 @@ public struct ClusterCommandLines {
   /// failed host. Every controller manager must list the same servers in the same order.
   private var apiServersForPods: String {
     if let address = plan.membership?.apiAddress { return "\(address):\(HostMembership.apiPort)" }
-    guard plan.membership != nil else { return commaSeparatedAPIEndpoints(at: routableHost) }
+    guard plan.membership != nil else { return apiServers(at: routableHost) }
     return plan.apiEndpoints(from: routableHost).sorted().map(\.description).joined(separator: ",")
   }
 
@@ -111,8 +102,24 @@ public struct ClusterCommandLines {
     plan.hasDefaultServiceRanges ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
 
-  private func caBundlePath(_ domain: TrustDomain) -> String {
+  // MARK: - Credentials
+
+  private func caBundle(_ domain: TrustDomain) -> String {
     plan.caBundlePath(domain, in: directory)
+  }
+
+  private func keyPair(_ leaf: String, _ certificateFlag: String, _ keyFlag: String) -> [String] {
+    [certificateFlag, directory.certificateFile(leaf), keyFlag, directory.privateKeyFile(leaf)]
+  }
+
+  private func servingFlags(_ leaf: String, clients domain: TrustDomain) -> [String] {
+    keyPair(leaf, "--tls-cert-file", "--tls-private-key-file") + [
+      "--client-ca-file", caBundle(domain),
+    ]
+  }
+
+  private func apiClientFlags(as name: String) -> [String] {
+    ["--api-cacert", caBundle(.api)] + keyPair("api/\(name)", "--api-cert", "--api-key")
   }
 
   /// Returns the store client flags of a control plane component.
@@ -121,14 +128,14 @@ public struct ClusterCommandLines {
     // list of other hosts.
     let usesLocalMembersOnly = plan.hasStaticPods && !plan.members.isEmpty
     let endpoints = usesLocalMembersOnly ? plan.members.map(\.clientURL) : plan.endpoints
-    return storeAccessFlags(at: endpoints, as: "clients/\(name)", through: .storeClients)
+    return storeAccessFlags(endpoints, "clients/\(name)", .storeClients)
       + (usesLocalMembersOnly ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
   }
 
   /// Returns the store client flags of a node's agent, proxy or DNS server.
   private func storeClientFlags(as leaf: LeafCertificateSpec, at site: Site?) -> [String] {
-    let endpoints = plan.storeEndpointsForNodes(from: reachableHostAddress(seenFrom: site))
-    return storeAccessFlags(at: endpoints, as: leaf.name, through: leaf.domain)
+    let endpoints = plan.storeEndpointsForNodes(from: hostAddress(seenFrom: site))
+    return storeAccessFlags(endpoints, leaf.name, leaf.domain)
       + keepaliveFlags(time: "3s", timeout: "2s")
   }
 
@@ -138,152 +145,124 @@ public struct ClusterCommandLines {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
 
-  private func storeAccessFlags(
-    at endpoints: [String], as leaf: String, through domain: TrustDomain
-  )
+  private func storeAccessFlags(_ endpoints: [String], _ leaf: String, _ domain: TrustDomain)
     -> [String]
   {
-    [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert", caBundlePath(domain),
-      "--cert", directory.certificateFile(leaf), "--key", directory.privateKeyFile(leaf),
-    ]
+    ["--endpoints", endpoints.joined(separator: ","), "--cacert", caBundle(domain)]
+      + keyPair(leaf, "--cert", "--key")
   }
 
   // MARK: - The control plane
 
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
-    let certificate = "members/\(member.name)"
-    let keys = directory.privateKeyFile("store-encryption")
-    var storage = environment.hasStoreKey ? ["--encryption-key-file", keys] : []
-    if plan.storeQuotaBytes > 0 { storage += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
-    return [
+    func listenerFlags(_ prefix: String, _ use: String, _ domain: TrustDomain) -> [String] {
+      keyPair("members/\(member.name)-\(use)", prefix + "cert-file", prefix + "key-file")
+        + [prefix + "trusted-ca-file", caBundle(domain)]
+    }
+    var flags = [
       "--name", member.name, "--data-dir", directory.dataPath(of: member.name),
       "--listen-client-urls", listenAddresses.map(member.clientURL(at:)).joined(separator: ","),
-    ] + peerFlags(member) + [
-      // kube-apiserver's --etcd-compaction-interval.
-      "--auto-compaction-mode", "bounded", "--auto-compaction-retention", "5m",
-      // Progress notifications let an idle informer resume after a compaction.
-      "--watch-progress-notify-interval", "1m",
-      "--cert-file", directory.certificateFile("\(certificate)-server"),
-      "--key-file", directory.privateKeyFile("\(certificate)-server"),
-      "--trusted-ca-file", caBundlePath(.storeClients), "--client-cert-auth",
-      "--peer-cert-file", directory.certificateFile("\(certificate)-peer"),
-      "--peer-key-file", directory.privateKeyFile("\(certificate)-peer"),
-      "--peer-trusted-ca-file", caBundlePath(.storePeers), "--peer-client-cert-auth",
-      "--certificate-roles", directory.rolesFile,
-    ] + storage + (plan.hasNodePorts ? nodePortFlags(member) : [])
-      + (plan.membership == nil ? [] : Self.fastElectionFlags)
-      + (plan.hasSingleCA ? ["--peer-cert-allowed-cn", LeafCertificateSpec.peerName] : [])
+    ]
+    flags += peerFlags(member)
+    // kube-apiserver's --etcd-compaction-interval.
+    flags += ["--auto-compaction-mode", "bounded", "--auto-compaction-retention", "5m"]
+    // Progress notifications let an idle informer resume after a compaction.
+    flags += ["--watch-progress-notify-interval", "1m"]
+    flags += listenerFlags("--", "server", .storeClients) + ["--client-cert-auth"]
+    flags += listenerFlags("--peer-", "peer", .storePeers) + ["--peer-client-cert-auth"]
+    flags += ["--certificate-roles", directory.rolesFile]
+    if environment.hasStoreKey {
+      flags += ["--encryption-key-file", directory.privateKeyFile("store-encryption")]
+    }
+    if plan.storeQuotaBytes > 0 { flags += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
+    if plan.hasNodePorts {
+      let urls = listenAddresses.map(member.nodeURL(at:)).joined(separator: ",")
+      flags += ["--listen-node-urls", urls] + listenerFlags("--node-", "nodes", .storeNodes)
+    }
+    // A failed Raft leader must be replaced within 3 s, even if the first vote is split. An
+    // election starts after up to twice the election timeout.
+    if plan.membership != nil {
+      flags += ["--heartbeat-interval", "60", "--election-timeout", "600"]
+    }
+    if plan.hasSingleCA { flags += ["--peer-cert-allowed-cn", LeafCertificateSpec.peerName] }
+    return flags
   }
-
-  /// A failed Raft leader must be replaced within 3 s, even if the first vote is split. An election
-  /// starts after up to twice the election timeout.
-  private static let fastElectionFlags = [
-    "--heartbeat-interval", "60", "--election-timeout", "600",
-  ]
 
   /// Returns a member's peer flags, which matter only if it has no data. Once other hosts have
   /// members, this member must never bootstrap a new cluster.
   private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
-    let hostAddress = plan.membership?.host.address ?? .loopback
+    let address = plan.membership?.host.address ?? .loopback
     let others = plan.otherServers(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
-    let peers = (plan.members.map { ($0, hostAddress) } + others).map {
+    let peers = (plan.members.map { ($0, address) } + others).map {
       "\($0.name)=\($0.peerURL(at: $1))"
     }
     return [
-      "--advertise-client-urls", member.clientURL(at: hostAddress), "--listen-peer-urls",
-      member.peerURL(at: hostAddress), "--initial-advertise-peer-urls",
-      member.peerURL(at: hostAddress), "--initial-cluster", peers.joined(separator: ","),
-      "--initial-cluster-state", others.isEmpty ? "new" : "existing", "--initial-cluster-token",
-      plan.token,
-    ]
-  }
-
-  private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
-    [
-      "--listen-node-urls", listenAddresses.map(member.nodeURL(at:)).joined(separator: ","),
-      "--node-cert-file", directory.certificateFile("members/\(member.name)-nodes"),
-      "--node-key-file", directory.privateKeyFile("members/\(member.name)-nodes"),
-      "--node-trusted-ca-file", caBundlePath(.storeNodes),
+      "--advertise-client-urls", member.clientURL(at: address),
+      "--listen-peer-urls", member.peerURL(at: address),
+      "--initial-advertise-peer-urls", member.peerURL(at: address),
+      "--initial-cluster", peers.joined(separator: ","),
+      "--initial-cluster-state", others.isEmpty ? "new" : "existing",
+      "--initial-cluster-token", plan.token,
     ]
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
     // The API virtual IP may move to this host at any time.
     let addresses = plan.membership == nil ? listenAddresses.map(\.description) : ["0.0.0.0"]
-    return storeClientFlags(server.name) + [
+    let tokenKey = LeafCertificateSpec.serviceAccountKey
+    var flags = storeClientFlags(server.name)
+    flags += [
       "--bind-address", addresses.joined(separator: ","), "--secure-port", "\(server.port)",
-      "--tls-cert-file", directory.certificateFile("api/\(server.name)"), "--tls-private-key-file",
-      directory.privateKeyFile("api/\(server.name)"), "--client-ca-file", caBundlePath(.api),
-      "--service-account-key-file", directory.publicKeyFile(LeafCertificateSpec.serviceAccountKey),
-      "--service-account-signing-key-file",
-      directory.privateKeyFile(LeafCertificateSpec.serviceAccountKey),
-      "--kubelet-client-certificate", directory.certificateFile("agents/kube-apiserver"),
-      "--kubelet-client-key", directory.privateKeyFile("agents/kube-apiserver"),
-      "--kubelet-certificate-authority", caBundlePath(.agents), "--proxy-client-cert-file",
-      directory.certificateFile(LeafCertificateSpec.frontProxyFile), "--proxy-client-key-file",
-      directory.privateKeyFile(LeafCertificateSpec.frontProxyFile), "--cluster-dir", directory.path,
-    ] + historyFlags(server)
-      + auditLogFlags
-      + plan.apiServerFlags
-  }
-
-  /// The flags of the default audit log, unless the user's flags name a path. An empty path turns
-  /// the log off.
-  private var auditLogFlags: [String] {
-    if plan.apiServerFlags.contains(where: { $0.hasPrefix(bytes: "--audit-log-path=") }) {
-      return []
-    }
-    // The subdirectory belongs to the API server's user, who must not change the other logs.
-    return [
-      "--audit-log-path=\(directory.logs)/audit/audit.log", "--audit-log-maxsize=10",
-      "--audit-log-maxbackup=9",
     ]
-  }
-
-  private func historyFlags(_ server: ClusterAPIServer) -> [String] {
-    let directoryFlags = ["--history-dir", "\(directory.history)/\(server.name)"]
-    guard plan.membership != nil || plan.apiServers.count > 1 else { return directoryFlags }
-    // The list includes this server, so that the flags stay the same when hosts join.
-    return directoryFlags + ["--history-peers", commaSeparatedAPIEndpoints(at: .loopback)]
-      + apiCredentialFlags(of: "api/kubernetes-admin")
+    flags += servingFlags("api/\(server.name)", clients: .api)
+    flags += ["--service-account-key-file", directory.publicKeyFile(tokenKey)]
+    flags += ["--service-account-signing-key-file", directory.privateKeyFile(tokenKey)]
+    flags += keyPair(
+      "agents/kube-apiserver", "--kubelet-client-certificate", "--kubelet-client-key")
+    flags += ["--kubelet-certificate-authority", caBundle(.agents)]
+    flags += keyPair(
+      LeafCertificateSpec.frontProxyFile, "--proxy-client-cert-file", "--proxy-client-key-file")
+    flags += [
+      "--cluster-dir", directory.path, "--history-dir", "\(directory.history)/\(server.name)",
+    ]
+    if plan.membership != nil || plan.apiServers.count > 1 {
+      // The list includes this server, so that the flags stay the same when hosts join.
+      flags +=
+        ["--history-peers", apiServers(at: .loopback)] + apiClientFlags(as: "kubernetes-admin")
+    }
+    // The user's flags may name another audit log, or turn it off with an empty path.
+    if !plan.apiServerFlags.contains(where: { $0.hasPrefix(bytes: "--audit-log-path=") }) {
+      // The subdirectory belongs to the API server's user, who must not change the other logs.
+      flags += ["--audit-log-path=\(directory.logs)/audit/audit.log"]
+      flags += ["--audit-log-maxsize=10", "--audit-log-maxbackup=9"]
+    }
+    return flags + plan.apiServerFlags
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
+    var flags = storeClientFlags(component.name)
+    flags += ["--metrics-address", "127.0.0.1:\(component.metricsPort)"]
+    flags += ["--lease-file", directory.leaseFile(of: component.name)]
     // On a single host, the standby replica needs no cache for a fast failover: a host failure
     // stops both replicas, and the supervisor restarts a leader that exits.
-    let flags =
-      storeClientFlags(component.name) + [
-        "--metrics-address", "127.0.0.1:\(component.metricsPort)",
-        "--lease-file", directory.leaseFile(of: component.name),
-      ] + (plan.membership.map { ["--host", $0.host.name] } ?? ["--cold-standby"])
+    flags += plan.membership.map { ["--host", $0.host.name] } ?? ["--cold-standby"]
+    let apiFlags =
+      ["--master", apiServers(at: .loopback)] + apiClientFlags(as: component.role.rawValue)
     switch component.role {
     case .controllerManager:
-      let options = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
-      return flags + options + serviceRangeFlags + [
-        "--root-ca-file", caBundlePath(.api), "--kubelet-certificate-authority",
-        caBundlePath(.agents), "--client-ca-file", caBundlePath(.api),
-        "--requestheader-client-ca-file", caBundlePath(.agents), "--requestheader-allowed-names",
-        LeafCertificateSpec.frontProxyName, "--api-servers", apiServersForPods,
-        "--service-account-private-key-file",
+      flags += plan.controllerFlags.map { "--\($0)=\($1)" }.sorted() + serviceRangeFlags
+      flags += [
+        "--root-ca-file", caBundle(.api), "--kubelet-certificate-authority", caBundle(.agents),
+        "--client-ca-file", caBundle(.api), "--requestheader-client-ca-file", caBundle(.agents),
+        "--requestheader-allowed-names", LeafCertificateSpec.frontProxyName,
+        "--api-servers", apiServersForPods, "--service-account-private-key-file",
         directory.privateKeyFile(LeafCertificateSpec.serviceAccountKey),
-      ] + apiAccessFlags(as: "api/controller-manager") + signingFlags
-        + (plan.network.isOn ? ["--kube-dns-service"] : [])
+      ]
+      return flags + apiFlags + signingFlags + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:
-      return flags + apiAccessFlags(as: "api/scheduler")
+      return flags + apiFlags
         + (environment.hasSchedulerFile ? ["--config", directory.schedulerFile] : [])
     }
-  }
-
-  private func apiAccessFlags(as leaf: String) -> [String] {
-    ["--master", commaSeparatedAPIEndpoints(at: .loopback)] + apiCredentialFlags(of: leaf)
-  }
-
-  private func apiCredentialFlags(of leaf: String) -> [String] {
-    [
-      "--api-cacert", caBundlePath(.api),
-      "--api-cert", directory.certificateFile(leaf), "--api-key", directory.privateKeyFile(leaf),
-    ]
   }
 
   /// With a single CA, CSR signing is disabled, because anyone who can approve a CSR could create a
@@ -291,9 +270,9 @@ public struct ClusterCommandLines {
   private var signingFlags: [String] {
     guard !plan.hasSingleCA else { return [] }
     return [
-      "--cluster-signing-cert-file", caBundlePath(.api),
+      "--cluster-signing-cert-file", caBundle(.api),
       "--cluster-signing-key-file", directory.privateKeyFile(TrustDomain.api.caName),
-      "--cluster-signing-kubelet-serving-cert-file", caBundlePath(.agents),
+      "--cluster-signing-kubelet-serving-cert-file", caBundle(.agents),
       "--cluster-signing-kubelet-serving-key-file",
       directory.privateKeyFile(TrustDomain.agents.caName),
     ]
@@ -302,17 +281,14 @@ public struct ClusterCommandLines {
   // MARK: - Nodes
 
   private func agentFlags(_ node: String, at site: Site?) -> [String] {
+    let addresses = site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]
     var flags = [
-      "--node", node, "--dir", directory.nodePath(node), "--address",
-      (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
-      "--tls-cert-file", directory.certificateFile("agents/\(node)"), "--tls-private-key-file",
-      directory.privateKeyFile("agents/\(node)"), "--client-ca-file", caBundlePath(.agents),
-      "--api-servers", commaSeparatedAPIEndpoints(at: reachableHostAddress(seenFrom: site)),
-      "--api-cacert",
-      caBundlePath(.api), "--api-cert", directory.certificateFile("api/\(node)"), "--api-key",
-      directory.privateKeyFile("api/\(node)"), "--image-dir", directory.images, "--registries",
-      directory.registriesFile,
+      "--node", node, "--dir", directory.nodePath(node), "--address", addresses.commaList,
     ]
+    flags += servingFlags("agents/\(node)", clients: .agents)
+    flags +=
+      ["--api-servers", apiServers(at: hostAddress(seenFrom: site))] + apiClientFlags(as: node)
+    flags += ["--image-dir", directory.images, "--registries", directory.registriesFile]
     if plan.membership != nil {
       flags += ["--port", "\(HostMembership.agentPort)"]
     } else if node != (site?.nodes ?? plan.nodes).first {
@@ -339,40 +315,34 @@ public struct ClusterCommandLines {
   }
 
   private func proxyFlags(_ site: Site) -> [String] {
-    networkNamespaceFlags(site, as: .storeClientSpec(ofNode: site.nodes[0], in: plan)) + [
-      "--node", site.nodes[0], "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
-      "--agent-dir", directory.nodePath(site.nodes[0]), "--proxy-mode", plan.network.proxyModeName,
-      "--ipvs-scheduler", plan.network.scheduler.rawValue, "--overlay",
-      plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
-    ] + bgpFlags + trustedSourceFlags
-  }
-
-  private var bgpFlags: [String] {
-    let bgp = plan.network.bgp
-    guard bgp.isEnabled else { return [] }
-    return ["--bgp-as", "\(bgp.asNumber)"] + bgp.peers.flatMap { ["--bgp-peer", "\($0)"] }
-  }
-
-  private var trustedSourceFlags: [String] {
+    let (node, path, bgp) = (site.nodes[0], directory.nodePath(site.nodes[0]), plan.network.bgp)
+    var flags = networkNamespaceFlags(site, as: .storeClientSpec(ofNode: node, in: plan))
+    flags += [
+      "--node", node, "--data-dir", path + "/proxy", "--agent-dir", path,
+      "--proxy-mode", plan.network.proxyModeName, "--ipvs-scheduler",
+      plan.network.scheduler.rawValue,
+      "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
+    ]
+    if bgp.isEnabled {
+      flags += ["--bgp-as", "\(bgp.asNumber)"] + bgp.peers.flatMap { ["--bgp-peer", "\($0)"] }
+    }
     // The packets of a CNI plugin's pods may arrive on any interface.
-    let ranges =
+    let trusted =
       plan.network.trustedRanges + (plan.nodeSettings.usesCNIPlugins ? plan.clusterRanges : [])
-    let servers = plan.membership == nil ? "" : commaSeparatedAPIEndpoints(at: routableHost)
-    return (ranges.isEmpty ? [] : ["--trusted-cidr", ranges.commaList])
-      + (servers.isEmpty ? [] : ["--api-servers", servers])
+    if !trusted.isEmpty { flags += ["--trusted-cidr", trusted.commaList] }
+    let servers = plan.membership == nil ? "" : apiServers(at: routableHost)
+    return flags + (servers.isEmpty ? [] : ["--api-servers", servers])
   }
 
   private func dnsFlags(_ site: Site) -> [String] {
-    var leaf = LeafCertificateSpec.dnsSpec(ofNode: site.nodes[0], in: plan)
+    let node = site.nodes[0]
     // Pods need DNS even if no control plane host has issued the certificate yet.
-    if environment.lacksDNSCertificate {
-      leaf = .storeClientSpec(ofNode: site.nodes[0], in: plan)
-    }
+    let leaf: LeafCertificateSpec =
+      environment.lacksDNSCertificate
+      ? .storeClientSpec(ofNode: node, in: plan) : .dnsSpec(ofNode: node, in: plan)
     var flags = networkNamespaceFlags(site, as: leaf)
-    flags += [
-      "--data-dir", directory.nodePath(site.nodes[0]) + "/dns",
-      "--metrics-address", "\(site.nameServer.health)",
-    ]
+    flags += ["--data-dir", directory.nodePath(node) + "/dns"]
+    flags += ["--metrics-address", "\(site.nameServer.health)"]
     flags += site.nodes.flatMap { ["--agent-dir", directory.nodePath($0)] }
     flags += plan.network.stubDomains.flatMap { ["--stub-domain", $0] }
     if site.namespace != nil { flags += ["--upstream-netns", directory.hostNamespace] }

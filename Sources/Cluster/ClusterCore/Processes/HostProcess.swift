@@ -10,6 +10,10 @@ public struct HostProcess: Hashable, Sendable {
   /// Whether an inspected process runs another executable than its row of the process table names.
   public var runsOtherProgram = false
 
+  /// The flags that list server addresses, which change when a control plane host joins or leaves.
+  private static let serverListFlags = [
+    "--endpoints", "--api-servers", "--master", "--history-peers", "--target", "--allow",
+  ]
   /// Flags that are ignored in comparisons. They change with the cluster's members, but do not
   /// require a restart.
   private static let ignoredFlags = [
@@ -29,28 +33,18 @@ public struct HostProcess: Hashable, Sendable {
     pid == other?.pid && startTicks == other?.startTicks
   }
 
-  func hasSameServers(of row: ProcessTable.Row) -> Bool {
-    Self.splitServerLists(arguments).servers
-      == Self.splitServerLists(row.command.dropFirst()).servers
-  }
+  func hasSameServers(of row: ProcessTable.Row) -> Bool { matches(row, inServerLists: true) }
 
   /// Whether the process has the desired flags, apart from the lists of server addresses.
-  func hasSameFlags(of row: ProcessTable.Row) -> Bool {
-    Self.splitServerLists(arguments).others == Self.splitServerLists(row.command.dropFirst()).others
-  }
+  func hasSameFlags(of row: ProcessTable.Row) -> Bool { matches(row, inServerLists: false) }
 
-  private static func splitServerLists(_ arguments: some Collection<String>) -> (
-    servers: [String], others: [String]
-  ) {
-    var parts: (servers: [String], others: [String]) = ([], [])
-    for (flag, argument) in zip([""] + arguments, arguments)
-    where ![flag, argument].contains(where: ignoredFlags.contains) {
-      if ClusterCommandLines.serverListFlags.contains(flag) {
-        parts.servers.append(argument)
-      } else {
-        parts.others.append(argument)
-      }
+  private func matches(_ row: ProcessTable.Row, inServerLists: Bool) -> Bool {
+    func compared(_ arguments: [String]) -> [String] {
+      zip([""] + arguments, arguments).filter { flag, argument in
+        Self.serverListFlags.contains(flag) == inServerLists
+          && ![flag, argument].contains(where: Self.ignoredFlags.contains)
+      }.map(\.1)
     }
-    return parts
+    return compared(arguments) == compared(Array(row.command.dropFirst()))
   }
 }
