@@ -69,6 +69,15 @@ import Testing
         == ["--net=/k/run/n2.net", "/k/previous/keelson", "agent", "--older-flag"])
   }
 
+  @Test func `the previous version includes a process that is down, with its saved flags`() throws {
+    try host.run(HostProcesses.writeFiles { $0.rows[0].arguments.append("--older-flag") })
+    let arguments = try host.table().rows[0].arguments.dropFirst()
+    host.installNewVersion()
+    host.processes["s1"] = nil
+    try host.run(upgrade.apply)
+    #expect(savedTable?["s1"]?.arguments == ["/k/previous/keelson"] + Array(arguments))
+  }
+
   @Test(arguments: [
     "process.checkVersions", "file.validate", "data.backUpBeforeUpgrade",
     "process.savePreviousVersion",

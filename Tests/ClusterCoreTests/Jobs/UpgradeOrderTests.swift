@@ -1,72 +1,83 @@
+import Base
 import Testing
 
 @testable import ClusterCore
 
 @Suite struct `The order of an upgrade's steps` {
-  /// Every combination of outdated processes on a host with three members and two other processes.
-  static let plans = (0..<64).map { bits in
-    var plan = UpgradePlan()
-    plan.components = ["s1", "s2", "s3", "api", "node"].enumerated().map {
-      .init(name: $1, isMember: $0 < 3, isOutdated: bits & (1 << $0) != 0)
-    }
-    plan.isSupervisorOutdated = bits & 32 != 0
-    return plan
+  static let members = ["s1", "s2", "s3"]
+  static let clients = ["apiserver-1", "scheduler-1"]
+  /// Every combination of outdated processes on a host with three members.
+  static let combinations = (0..<64).map { bits in
+    (["supervise"] + members + clients).enumerated().filter { bits & (1 << $0.0) != 0 }.map(\.1)
   }
 
-  func replaced(by steps: [UpgradePlan.Step]) -> [String] {
-    steps.compactMap { if case .replace(let name) = $0 { name } else { nil } }
+  func host(outdated names: [String]) throws -> JobTestHost {
+    let host = try JobTestHost(members: 3) { $0.network.isOn = false }
+    for name in names { host.processes[name]?.runsOtherProgram = true }
+    host.files[JobTestHost.directory.previousTableFile] = try host.table().encoded
+    host.files[JobTestHost.directory.successorFile] = Bytes()
+    return host
   }
 
-  @Test func `a host that is up to date is only checked`() throws {
-    #expect(try Self.plans[0].steps() == [.checkVersions])
-  }
-
-  @Test func `a stopped host is neither upgraded nor rolled back`() {
-    var plan = Self.plans[63]
-    plan.isSupervised = false
-    for steps in [plan.checkSteps, plan.steps, plan.rollbackSteps] {
-      #expect(throws: LifecycleError.notRunning) { try steps() }
-    }
-  }
-
-  @Test func `the checks, the backup and the saved version precede the new process table`() throws {
-    for var plan in Self.plans.dropFirst() {
-      let steps = try plan.steps()
-      let preparation = steps.prefix { $0 != .writeTable }
-      #expect(preparation.starts(with: try plan.checkSteps() + [.backUp, .savePreviousVersion]))
-      #expect(replaced(by: Array(preparation)).isEmpty && !preparation.contains(.replaceSupervisor))
-      plan.skipsBackup = true
-      #expect(try plan.steps() == steps.filter { $0 != .backUp })
-    }
-  }
-
-  @Test func `all members are checked again directly before each one is replaced`() throws {
-    for plan in Self.plans {
-      let members = plan.components.filter { $0.isMember && $0.isOutdated }.map(\.name)
-      for steps in [try plan.steps(), try plan.rollbackSteps()] {
-        let checked = zip(steps, steps.dropFirst()).filter { $0.0 == .checkMembers }.map(\.1)
-        #expect(replaced(by: checked).sorted() == members)
-        #expect(replaced(by: steps).filter { $0.hasPrefix("s") }.sorted() == members)
+  /// Runs a step, and returns its checks and changes, and the names of the replaced processes.
+  func events(of step: HostStep, on host: JobTestHost) throws -> [String] {
+    try host.run(step)
+    return host.effects.compactMap {
+      switch $0 {
+      case .process(.checkVersions): "versions"
+      case .store(.readRecords): "member"
+      case .data(.backUpBeforeUpgrade): "backup"
+      case .process(.savePreviousVersion): "save"
+      case .file(.replace(JobTestHost.directory.processesFile, _)): "table"
+      case .store(.readRoles): "roles"
+      case .message(.step(let name, _)) where name == "supervisor" || host.stopped.contains(name):
+        name
+      default: nil
       }
-      #expect(try plan.checkSteps().contains(.checkMembers) == !members.isEmpty)
     }
   }
 
-  @Test func `the roles are updated after the members, and before their clients`() throws {
-    for plan in Self.plans.dropFirst() {
-      let parts = try plan.steps().split(separator: .updateRoles).map(Array.init)
-      try #require(parts.count == 2)
-      #expect(replaced(by: parts[0]).allSatisfy { $0.hasPrefix("s") })
-      #expect(replaced(by: parts[1]) == ["api", "node"])
-      #expect(parts[0].contains(.replaceSupervisor) == plan.isSupervisorOutdated)
+  /// All members are checked again directly before each one is replaced.
+  func replacement(of name: String) -> [String] {
+    (Self.members.contains(name) ? ["member", "member", "member"] : []) + [name]
+  }
+
+  @Test(arguments: [false, true])
+  func `checks and copies come first, and the roles change between members and clients`(
+    skipsBackup: Bool
+  ) throws {
+    for outdated in Self.combinations {
+      let host = try host(outdated: outdated)
+      let members = outdated.filter(Self.members.contains)
+      let clients = outdated.filter(Self.clients.contains)
+      var upgrade = HostUpgrade(host.plan)
+      upgrade.skipsBackup = skipsBackup
+      var expected = ["versions"] + (members.isEmpty ? [] : ["member", "member", "member"])
+      #expect(try events(of: upgrade.check, on: host) == expected)
+      if !outdated.isEmpty {
+        if !skipsBackup { expected.append("backup") }
+        if outdated != ["supervise"] { expected.append("save") }
+        expected += outdated.contains("supervise") ? ["table", "supervisor"] : ["table"]
+        expected += members.flatMap(replacement) + ["roles"] + clients
+      }
+      #expect(try events(of: upgrade.apply, on: host) == expected)
     }
   }
 
   @Test func `a rollback reverses the order, and leaves the supervisor running`() throws {
-    for plan in Self.plans {
-      let steps = try plan.rollbackSteps()
-      #expect(steps.first == .writeTable && !steps.contains(.replaceSupervisor))
-      #expect(replaced(by: steps) == plan.components.filter(\.isOutdated).map(\.name).reversed())
+    for outdated in Self.combinations {
+      let host = try host(outdated: outdated)
+      let expected = outdated.filter { $0 != "supervise" }.reversed().flatMap(replacement)
+      #expect(try events(of: HostUpgrade(host.plan).rollBack, on: host) == ["table"] + expected)
+    }
+  }
+
+  @Test func `a stopped host is neither upgraded nor rolled back`() throws {
+    let host = try host(outdated: Self.members)
+    host.processes["supervise"] = nil
+    let upgrade = HostUpgrade(host.plan)
+    for step in [upgrade.check, upgrade.apply, upgrade.rollBack] {
+      #expect(throws: LifecycleError.notRunning) { try host.run(step) }
     }
   }
 }

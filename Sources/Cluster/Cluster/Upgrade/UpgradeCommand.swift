@@ -15,31 +15,31 @@ extension Command {
   ) {
     .forClusterCommand("keelson upgrade plan")
   } runOnCluster: { _, plan, directory, loop in
-    let (upgrade, review) = (
-      HostUpgrade(plan), UpgradeReview(plan: plan, directory: directory, loop: loop)
-    )
+    let upgrade = HostUpgrade(plan)
+    let store = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     let changes = upgrade.outdatedProcesses(
       in: try await directory.run(upgrade.inspect, loop: loop))
+    guard !changes.isEmpty else {
+      try await directory.run(upgrade.check, loop: loop)
+      printOutput(upToDate)
+      await store.printOutdatedAddOns()
+      return 0
+    }
     let rows = changes.map { name, process in
       process.runsOtherProgram
-        ? [name, KeelsonExecutable(process.program).build.version ?? "unknown", "another program"]
+        ? [
+          name, KeelsonExecutable(path: process.program).build.version ?? "unknown",
+          "another program",
+        ]
         : [name, ProductVersion.text, "other flags"]
     }
-    if !rows.isEmpty {
-      printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
-    }
-    if !rows.isEmpty {
-      await review.store.printPodSecurityExemptions()
-      await review.printOpenMonitor()
-    }
+    printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
+    await store.printPodSecurityExemptions()
+    await store.printOpenMonitor()
     try await directory.run(upgrade.check, loop: loop)
-    if changes.contains(where: \.process.runsOtherProgram) { try await review.requireSafeChanges() }
+    if changes.contains(where: \.process.runsOtherProgram) { try await store.requireSafeUpgrade() }
     printOutput(
-      rows.isEmpty
-        ? upToDate
-        : "Run 'keelson upgrade apply' to replace these processes with version "
-          + "\(ProductVersion.text).")
-    if rows.isEmpty { await review.printOutdatedAddOns() }
+      "Run 'keelson upgrade apply' to replace these processes with version \(ProductVersion.text).")
     return 0
   }
 
@@ -54,24 +54,20 @@ extension Command {
     return flags
   } runOnCluster: { values, plan, directory, loop in
     var upgrade = HostUpgrade(plan)
-    (upgrade.isForced, upgrade.skipsBackup) = (
-      values.boolean("force"), values.boolean("skip-backup")
-    )
-    let (shell, review) = (
-      HostShell(directory, loop: loop), UpgradeReview(plan: plan, directory: directory, loop: loop)
-    )
+    upgrade.isForced = values.boolean("force")
+    upgrade.skipsBackup = values.boolean("skip-backup")
+    let shell = HostShell(directory, loop: loop)
+    let store = StoreClientFactory(plan: plan, directory: directory, loop: loop)
     let changes = upgrade.outdatedProcesses(in: try await shell.run(upgrade.inspect))
     if !upgrade.isForced, changes.contains(where: \.process.runsOtherProgram) {
-      try await review.requireSafeChanges()
+      try await store.requireSafeUpgrade()
     }
-    if !changes.isEmpty { await review.store.printPodSecurityExemptions() }
+    if !changes.isEmpty { await store.printPodSecurityExemptions() }
     try await shell.run(upgrade.apply)
-    let count = changes.count
-    printOutput(
-      count == 0
-        ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(shell.steps.elapsed)) s."
-    )
-    await review.printOutdatedAddOns()
+    let summary =
+      "\nReplaced \(changes.count) processes in \(formatSeconds(shell.steps.elapsed)) s."
+    printOutput(changes.isEmpty ? upToDate : summary)
+    await store.printOutdatedAddOns()
     return 0
   }
 

@@ -1,7 +1,8 @@
+import Base
 import EtcdAPI
 
-/// An upgrade or rollback of this host's processes while the cluster serves requests. It observes
-/// the running processes, and performs the steps of `UpgradePlan`.
+/// An upgrade or rollback of this host's processes while the cluster serves requests. Its steps are
+/// derived from the running processes, so the next upgrade completes an interrupted one.
 public struct HostUpgrade: Sendable {
   public let plan: ClusterPlan
   /// Whether members are replaced even if the store briefly loses quorum.
@@ -22,13 +23,14 @@ public struct HostUpgrade: Sendable {
 
   /// Returns the processes that must be replaced to run this executable, in upgrade order.
   public func outdatedProcesses(in host: HostState) -> [(name: String, process: HostProcess)] {
-    let supervisor = host.supervisor.flatMap {
-      $0.runsOtherProgram || $0.startTicks < earliestStartTicks ? $0 : nil
+    let components = host.table(of: plan).rows.compactMap { row in
+      outdatedProcess(row, host).map { (row.name, $0) }
     }
-    return (supervisor.map { [(ProcessTable.supervisorName, $0)] } ?? [])
-      + host.table(of: plan).rows.compactMap { row in
-        outdatedProcess(row, host).map { (row.name, $0) }
-      }
+    return (outdatedSupervisor(host).map { [(ProcessTable.supervisorName, $0)] } ?? []) + components
+  }
+
+  private func outdatedSupervisor(_ host: HostState) -> HostProcess? {
+    host.supervisor.flatMap { $0.runsOtherProgram || $0.startTicks < earliestStartTicks ? $0 : nil }
   }
 
   private func outdatedProcess(_ row: ProcessTable.Row, _ host: HostState) -> HostProcess? {
@@ -39,30 +41,27 @@ public struct HostUpgrade: Sendable {
     return isOutdated ? running : nil
   }
 
-  private func makePlan(for table: ProcessTable, _ host: HostState) -> UpgradePlan {
-    var observed = UpgradePlan()
-    (observed.isSupervised, observed.skipsBackup, observed.bug) = (
-      host.isSupervised, skipsBackup, host.bug
-    )
-    observed.isSupervisorOutdated =
-      outdatedProcesses(in: host).first?.name == ProcessTable.supervisorName
-    observed.components = table.rows.map { row in
-      UpgradePlan.Component(
-        name: row.name, isMember: plan.members.contains { $0.name == row.name },
-        isOutdated: outdatedProcess(row, host) != nil)
-    }
-    return observed
-  }
+  private func isMember(_ name: String) -> Bool { plan.members.contains { $0.name == name } }
 
   // MARK: - Commands
 
   /// Fails if the cluster cannot be upgraded now. It changes nothing.
   public var check: HostStep {
-    inspect.then { perform(try makePlan(for: $0.table(of: plan), $0).checkSteps(), $0) }
+    inspect.then { host in
+      guard host.isSupervised else { throw LifecycleError.notRunning }
+      let replacesMember = outdatedProcesses(in: host).contains { isMember($0.name) }
+      return [checkVersions(host), .when(replacesMember, requireAllMembersServing)]
+    }
   }
 
   public var apply: HostStep {
-    let upgrade = inspect.then { perform(try makePlan(for: $0.table(of: plan), $0).steps(), $0) }
+    let upgrade = check.then { host in
+      guard !outdatedProcesses(in: host).isEmpty else { return [] }
+      return [
+        .when(!skipsBackup, .data(.backUpBeforeUpgrade(plan))), savePreviousVersion(host),
+        HostCertificates(plan).prepare(), replaceProcesses(host),
+      ]
+    }
     return [.lockCommands(), .withReplacementLock(upgrade)]
   }
 
@@ -70,33 +69,37 @@ public struct HostUpgrade: Sendable {
   public var rollBack: HostStep {
     .decide { host in
       let (directory, program) = (host.directory, host.directory.previousProgram)
-      let checks = HostStep.file(.checkExistence(directory.successorFile)).then { host in
-        guard host.contents != nil else {
-          throw CommandError("nothing to roll back: no upgrade was applied in \(directory.path)")
-        }
-        return HostStep.process(.readBuild(program: program)).check {
-          guard
-            let reason = $0.build.version.flatMap({
-              VersionSkew.unsupportedReason(of: program, version: $0)
-            })
-          else { return }
-          throw CommandError(
-            "cannot roll back: \(reason)",
-            advice: "see 'keelson help upgrades' for how to downgrade")
-        }
+      let checkSaved = HostStep.file(.checkExistence(directory.successorFile)).check {
+        guard $0.contents == nil else { return }
+        throw CommandError("nothing to roll back: no upgrade was applied in \(directory.path)")
+      }
+      let checkVersion = HostStep.process(.readBuild(program: program)).check {
+        guard let version = $0.build.version,
+          let reason = VersionSkew.unsupportedReason(of: program, version: version)
+        else { return }
+        throw CommandError(
+          "cannot roll back: \(reason)", advice: "see 'keelson help upgrades' for how to downgrade")
       }
       let rollback = HostProcesses.withSavedTable(at: directory.previousTableFile) { previous, _ in
         HostProcesses.withSavedTable { current, _ in
           // Add-ons may have been enabled or disabled since the upgrade.
           let addOns = current.rows.filter(\.isAddOn).map { previous[$0.name] ?? $0 }
-          let table = ProcessTable(
-            rows: previous.rows.filter { !$0.isAddOn } + addOns, program: previous.program)
-          return HostStep.process(.inspect(table)).then {
-            perform(try makePlan(for: table, $0).rollbackSteps(), $0, rollingBackTo: table)
-          }
+          let rows = previous.rows.filter { !$0.isAddOn } + addOns
+          return rollBack(to: ProcessTable(rows: rows, program: previous.program))
         }
       }
-      return [checks, .lockCommands(), .withReplacementLock(rollback)]
+      return [checkSaved, checkVersion, .lockCommands(), .withReplacementLock(rollback)]
+    }
+  }
+
+  private func rollBack(to table: ProcessTable) -> HostStep {
+    HostProcesses.inspect(table.rows).then { host in
+      guard host.isSupervised else { throw LifecycleError.notRunning }
+      let outdated = table.rows.filter { outdatedProcess($0, host) != nil }
+      return [
+        .file(.remove([host.directory.versionFile])),
+        .withFilesLocked(HostProcesses(plan).write(table)), .forEach(outdated.reversed(), replace),
+      ]
     }
   }
 
@@ -111,9 +114,8 @@ public struct HostUpgrade: Sendable {
       let outdated = upgrade.outdatedProcesses(in: host).filter {
         $0.name != ProcessTable.supervisorName
       }
-      let observe: HostStep = [
-        .process(.read(outdated.map(\.name))), .process(.readPredecessors(outdated.map(\.name))),
-      ]
+      let names = outdated.map(\.name)
+      let observe: HostStep = [.process(.read(names)), .process(.readPredecessors(names))]
       let together = observe.then { host in
         [
           // A process whose handover has failed would keep the sockets.
@@ -122,61 +124,23 @@ public struct HostUpgrade: Sendable {
             .process(.terminate(host.remainingProcesses, grace: .seconds(5)))),
           HostProcesses.restart(
             outdated.filter { $0.process.isSame(as: host.processes[$0.name]) }.map(\.name)),
-          .file(.remove(outdated.map { host.directory.predecessorPIDFile(of: $0.name) })),
+          .file(.remove(names.map(host.directory.predecessorPIDFile))),
           .report("processes", "restarted the remaining components together"),
         ]
       }
-      let inTurn = upgrade.perform(
-        upgrade.makePlan(for: host.table(of: plan), host).replacementSteps, host
-      ).recovering {
+      let inTurn = upgrade.replaceProcesses(host).recovering {
         guard $0 is CommandError || $0 is StoreError else { throw $0 }
         return [
           .warn("cannot restart the components one at a time: \($0.messageWithoutAdvice)"),
           together,
         ]
       }
-      return [upgrade.perform([.checkVersions, .savePreviousVersion], host), inTurn]
+      return [upgrade.checkVersions(host), savePreviousVersion(host), inTurn]
     }
     return .withReplacementLock(restart)
   }
 
-  // MARK: - Steps
-
-  private func perform(
-    _ steps: [UpgradePlan.Step], _ host: HostState, rollingBackTo previous: ProcessTable? = nil
-  ) -> HostStep {
-    let outdated = outdatedProcesses(in: host)
-    return .forEach(steps) { step in
-      switch step {
-      case .checkMembers: return requireAllMembersServing
-      case .checkVersions:
-        let replacesAPIServer = outdated.contains { change in
-          !plan.hasStaticPods && plan.apiServers.contains { $0.name == change.name }
-        }
-        return [
-          checkVersions(replacing: outdated.first { $0.process.runsOtherProgram }?.process),
-          .when(replacesAPIServer, .file(.validate(.apiServerFiles(flags: plan.apiServerFlags)))),
-        ]
-      case .backUp: return .data(.backUpBeforeUpgrade(plan))
-      case .savePreviousVersion: return savePreviousVersion(outdated, host)
-      case .renewCertificates: return HostCertificates(plan).prepare()
-      case .writeTable:
-        guard let previous else { return [.recordVersion, HostProcesses.writeFiles()] }
-        return [
-          .file(.remove([host.directory.versionFile])),
-          .withFilesLocked(HostProcesses(plan).write(previous)),
-        ]
-      case .replaceSupervisor: return host.supervisor.map(replaceSupervisor) ?? []
-      case .replace(let name):
-        return .decide {
-          (previous ?? $0.table(of: $0.files.plan ?? plan))[name].map(replace) ?? []
-        }
-      case .updateRoles:
-        return [.updateCertificateRoles(of: plan), .publishReservedPorts(of: plan)]
-      case .labelNode: return ControlPlaneLabel.addToFirstNode(of: plan)
-      }
-    }
-  }
+  // MARK: - Checks
 
   /// Fails unless every member is serving, because restarting another one could lose quorum.
   var requireAllMembersServing: HostStep {
@@ -190,9 +154,22 @@ public struct HostUpgrade: Sendable {
     }
   }
 
+  /// Fails if this binary cannot read the store's data or the API server's configuration files, or
+  /// cannot work with the running processes or the other hosts.
+  private func checkVersions(_ host: HostState) -> HostStep {
+    let outdated = outdatedProcesses(in: host)
+    let replacesAPIServer = outdated.contains { plan.apiServers.map(\.name).contains($0.name) }
+    return [
+      .process(.checkVersions(plan)),
+      outdated.map(\.process).first(where: \.runsOtherProgram).map(checkReplacement) ?? [],
+      .when(
+        replacesAPIServer && !plan.hasStaticPods,
+        .file(.validate(.apiServerFiles(flags: plan.apiServerFlags)))),
+    ]
+  }
+
   /// Fails if this binary cannot replace the one that `old` runs.
-  private func checkVersions(replacing old: HostProcess?) -> HostStep {
-    guard let old else { return .process(.checkVersions(plan)) }
+  private func checkReplacement(of old: HostProcess) -> HostStep {
     let checkFormat = HostStep.process(.readBuild(program: old.program)).check {
       guard $0.build.hasNewerStoreFormat else { return }
       throw CommandError(
@@ -202,42 +179,65 @@ public struct HostUpgrade: Sendable {
     }
     // The check of the members reports an unavailable store.
     let checkHosts = HostStep.withStore(of: plan, .store(.readRecords)).then { host in
-      if let violation = host.records.hostList.liveUpgradeViolation(host.records.reports) {
-        throw CommandError(violation)
-      }
+      let violation = host.records.hostList.liveUpgradeViolation(host.records.reports)
+      if let violation { throw CommandError(violation) }
       return []
     } orElse: { _ in
       []
     }
     return [
-      .process(.checkVersions(plan)), .when(!plan.members.isEmpty, checkFormat),
+      .when(!plan.members.isEmpty, checkFormat),
       .when(
         plan.membership != nil && !isForced,
         [checkHosts, .when(!plan.hasCAKeys, BootstrapClient(plan).checkControlPlaneVersions)]),
     ]
   }
 
+  // MARK: - Changes
+
   /// Saves the old executable and the command lines that run it. A change of flags saves nothing.
-  private func savePreviousVersion(
-    _ outdated: [(name: String, process: HostProcess)], _ host: HostState
-  ) -> HostStep {
-    let old = outdated.filter {
-      $0.process.runsOtherProgram && $0.name != ProcessTable.supervisorName
+  private func savePreviousVersion(_ host: HostState) -> HostStep {
+    let (desired, program) = (host.table(of: plan), host.directory.previousProgram)
+    guard let old = host.running(desired.rows.map(\.name)).first(where: \.runsOtherProgram)
+    else { return [] }
+    return HostStep.file(.read(host.directory.processesFile)).then { [processes = host.processes] in
+      let saved = (try? ProcessTable(decoding: $0.contents ?? Bytes())) ?? desired
+      var rows = desired.rows
+      for (index, row) in rows.enumerated() where processes[row.name]?.runsOtherProgram != false {
+        // A process that is down gets the arguments with which the supervisor would start it.
+        let savedArguments = saved[row.name].map { Array($0.command.dropFirst()) }
+        guard let arguments = processes[row.name]?.arguments ?? savedArguments else { continue }
+        rows[index].arguments = row.arguments.dropLast(row.command.count) + [program] + arguments
+      }
+      return .process(.savePreviousVersion(of: old, ProcessTable(rows: rows, program: program)))
     }
-    guard let first = old.first else { return [] }
-    var table = host.table(of: plan)
-    let program = host.directory.previousProgram
-    table.program = program
-    for (name, process) in old {
-      guard let index = table.rows.firstIndex(where: { $0.name == name }) else { continue }
-      let namespacePrefix = table.rows[index].arguments.dropLast(table.rows[index].command.count)
-      table.rows[index].arguments = namespacePrefix + [program] + process.arguments
-    }
-    return .process(.savePreviousVersion(of: first.process, table))
   }
 
+  /// Replaces the supervisor, the members, and then their clients.
+  private func replaceProcesses(_ host: HostState) -> HostStep {
+    func replaceAll(_ names: [String]) -> HostStep {
+      // Each row is computed late, because the earlier steps read the host's files again.
+      .forEach(names) { name in
+        .decide { $0.table(of: $0.files.plan ?? plan)[name].map(replace) ?? [] }
+      }
+    }
+    return [
+      .recordVersion, HostProcesses.writeFiles(),
+      outdatedSupervisor(host).map(replaceSupervisor) ?? [],
+      replaceAll(outdatedProcesses(in: host).map(\.name).filter(isMember)),
+      // The clients of this version may need further permissions.
+      .updateCertificateRoles(of: plan), .publishReservedPorts(of: plan),
+      replaceAll(host.table(of: plan).rows.map(\.name).filter { !isMember($0) }),
+      ControlPlaneLabel.addToFirstNode(of: plan),
+    ]
+  }
+
+  /// Replaces a process if it differs from its row.
   private func replace(_ row: ProcessTable.Row) -> HostStep {
-    HostProcesses.inspect(row).then { host in
+    let checkMembers = HostStep.decide {
+      .when(isMember(row.name) && !$0.bug.is(.upgradeSkipsMemberCheck), requireAllMembersServing)
+    }
+    let replace = HostProcesses.inspect([row]).then { host in
       guard let old = outdatedProcess(row, host) else {
         // An earlier upgrade may have stopped because this process did not become ready.
         return .when(
@@ -245,13 +245,12 @@ public struct HostUpgrade: Sendable {
       }
       return HostProcesses(plan).replace(old, by: row) { .report(row.name, $0) }
     }
+    return [checkMembers, replace]
   }
 
   /// Makes the supervisor execute the new binary.
   private func replaceSupervisor(_ old: HostProcess) -> HostStep {
-    let wait = HostStep.process(.inspect(ProcessTable(rows: [], program: nil))).repeating(
-      within: .seconds(10)
-    ) {
+    let wait = HostProcesses.inspect([]).repeating(within: .seconds(10)) {
       $0.supervisor?.runsOtherProgram == false
         ? nil : $0.directory.logFile(of: ProcessTable.supervisorName)
     } orElse: {

@@ -46,14 +46,11 @@ public struct HostProcesses: Sendable {
   /// Writes the process table and the static pod manifests. The caller must lock the files.
   public func write(_ table: ProcessTable) -> HostStep {
     .decide { host in
-      let directory = host.directory
-      let manifests = HostStep.forEach(table.rows.filter(\.isPod)) {
-        .file(
-          .write(
-            manifestPath(of: $0, in: directory),
-            Bytes(ProcessTable.staticPodManifest(of: $0, in: directory).yaml)))
+      let manifests = HostStep.forEach(table.rows.filter(\.isPod)) { row in
+        let manifest = ProcessTable.staticPodManifest(of: row, in: host.directory)
+        return .file(.write(manifestPath(of: row, in: host.directory), Bytes(manifest.yaml)))
       }
-      return [.file(.replace(directory.processesFile, table.encoded)), manifests]
+      return [.file(.replace(host.directory.processesFile, table.encoded)), manifests]
     }
   }
 
@@ -80,13 +77,18 @@ public struct HostProcesses: Sendable {
     }
   }
 
-  /// Rewrites the files for the program that the host runs, and decides from the new table.
-  private static func withUpdatedTable(_ decide: @escaping @Sendable (ProcessTable) -> HostStep)
-    -> HostStep
-  {
+  /// Rewrites the files for the program that the host runs. Then, one at a time, it decides for the
+  /// selected rows of the new table from their processes.
+  private static func updateTable(
+    thenFor isSelected: @escaping @Sendable (ProcessTable.Row) -> Bool,
+    _ decide: @escaping @Sendable (ProcessTable.Row, HostProcess?) -> HostStep
+  ) -> HostStep {
     withSavedTable { saved, _ in
-      writeFiles(program: saved.program).then {
-        decide($0.table(of: try $0.files.requirePlan(), program: saved.program))
+      writeFiles(program: saved.program).then { host in
+        let table = host.table(of: try host.files.requirePlan(), program: saved.program)
+        return .forEach(table.rows.filter(isSelected)) { row in
+          inspect([row]).then { decide(row, $0.processes[row.name]) }
+        }
       }
     }
   }
@@ -97,11 +99,9 @@ public struct HostProcesses: Sendable {
   public static var updateAddOnRows: HostStep {
     let update = HostStep.withPlan { plan, _ in
       withSavedTable { saved, host in
-        var table = saved
-        table.rows =
-          saved.rows.filter { !$0.isAddOn }
-          + host.table(of: plan, program: saved.program).rows.filter(\.isAddOn)
-        return HostProcesses(plan).write(table)
+        let addOns = host.table(of: plan, program: saved.program).rows.filter(\.isAddOn)
+        let rows = saved.rows.filter { !$0.isAddOn } + addOns
+        return HostProcesses(plan).write(ProcessTable(rows: rows, program: saved.program))
       }
     }
     return .withFilesLocked(update)
@@ -112,7 +112,7 @@ public struct HostProcesses: Sendable {
     .decide { host in
       let rows = host.table(of: plan).rows.filter(\.isAddOn)
       guard !rows.isEmpty else { return [] }
-      return HostStep.process(.inspect(ProcessTable(rows: rows, program: nil))).then { host in
+      return Self.inspect(rows).then { host in
         let outdated = rows.filter { row in
           host.processes[row.name].map { $0.arguments[...] != row.command.dropFirst() } == true
         }
@@ -124,11 +124,8 @@ public struct HostProcesses: Sendable {
   /// Removes the process of a deregistered add-on from the table, and stops it permanently.
   public static func stopAddOn(process name: String) -> HostStep {
     let stop = HostStep.process(.read([name])).then { host in
-      [
-        .process(.terminate(host.running([name]), grace: addOnGrace)),
-        .file(
-          .remove([host.directory.pidFile(of: name), "\(host.directory.run)/\(name).crashes"])),
-      ]
+      let files = [host.directory.pidFile(of: name), host.directory.crashCountFile(of: name)]
+      return [.process(.terminate(host.running([name]), grace: addOnGrace)), .file(.remove(files))]
     }
     return [updateAddOnRows, stop]
   }
@@ -177,10 +174,13 @@ public struct HostProcesses: Sendable {
     .decide { host in
       let running = names.filter { host.processes[$0] != nil }
       return [
-        .forEach(running) { .file(.replace(host.directory.restartMarker(of: $0), Bytes())) },
-        .process(.terminate(host.running(running), grace: grace)),
+        .forEach(running, markRestart), .process(.terminate(host.running(running), grace: grace)),
       ]
     }
+  }
+
+  private static func markRestart(of name: String) -> HostStep {
+    .decide { .file(.replace($0.directory.restartMarker(of: name), Bytes())) }
   }
 
   /// Restarts the host agent, whose watch would otherwise retry the old addresses forever.
@@ -191,25 +191,16 @@ public struct HostProcesses: Sendable {
       // Another process waits for the exit, so that the agent cannot overwrite the server list
       // later.
       guard agent.isSame(as: host.system.process) else { return restart([name]) }
-      return [
-        .file(.replace(host.directory.restartMarker(of: name), Bytes())),
-        .process(.signal(agent, .terminate)),
-      ]
+      return [markRestart(of: name), .process(.signal(agent, .terminate))]
     }
   }
 
   /// Rewrites the process table, and replaces the processes that have outdated server addresses.
   func updateServerLists(each replaced: @escaping @Sendable (String) -> HostStep) -> HostStep {
-    let update = Self.withUpdatedTable { table in
-      // A static pod restarts when its manifest changes.
-      .forEach(table.rows.filter { !$0.isPod }) { row in
-        Self.inspect(row).then { host in
-          guard let running = host.processes[row.name], !running.hasSameServers(of: row) else {
-            return []
-          }
-          return replace(running, by: row) { _ in replaced(row.name) }
-        }
-      }
+    // A static pod restarts when its manifest changes.
+    let update = Self.updateTable(thenFor: { !$0.isPod }) { row, running in
+      guard let running, !running.hasSameServers(of: row) else { return [] }
+      return replace(running, by: row) { _ in replaced(row.name) }
     }
     return .withReplacementLock(update)
   }
@@ -217,23 +208,18 @@ public struct HostProcesses: Sendable {
   /// Rewrites the process table, and replaces the components whose flags have changed, one at a
   /// time. `rereading` names a file whose readers are replaced too.
   func applyChangedFlags(rereading file: String?) -> HostStep {
-    Self.withUpdatedTable { table in
-      .forEach(table.rows.filter { $0.name != HostMembership.hostAgentName && !$0.isAddOn }) {
-        row in
-        Self.inspect(row).then { host in
-          // Wait for an unchanged component too. After an interrupted update, it may already have
-          // the new settings and be failing.
-          guard let running = host.processes[row.name],
-            !running.hasSameFlags(of: row) || file.map(row.arguments.contains) == true
-          else { return HostReadiness(plan).awaitProcess(row.name) }
-          return replace(running, by: row) { _ in [] }
-        }
-      }
+    Self.updateTable(thenFor: { $0.name != HostMembership.hostAgentName && !$0.isAddOn }) {
+      row, running in
+      // Wait for an unchanged component too. After an interrupted update, it may already have the
+      // new settings and be failing.
+      guard let running, !running.hasSameFlags(of: row) || file.map(row.arguments.contains) == true
+      else { return HostReadiness(plan).awaitProcess(row.name) }
+      return replace(running, by: row) { _ in [] }
     }
   }
 
-  public static func inspect(_ row: ProcessTable.Row) -> HostStep {
-    .process(.inspect(ProcessTable(rows: [row], program: nil)))
+  static func inspect(_ rows: [ProcessTable.Row]) -> HostStep {
+    .process(.inspect(ProcessTable(rows: rows)))
   }
 
   /// Replaces a process and waits until the new one is ready. `done` gets a description of the
@@ -249,37 +235,34 @@ public struct HostProcesses: Sendable {
         orElse
       }
     }
-    return .decide { host in
-      let directory = host.directory
-      let restart: HostStep = [
-        .file(.replace(directory.restartMarker(of: row.name), Bytes())),
-        .process(.signal(old, .terminate)),
-        awaitExit(within: Self.grace, orElse: .process(.signal(old, .kill))), ready,
+    let restart: HostStep = [
+      Self.markRestart(of: row.name), .process(.signal(old, .terminate)),
+      awaitExit(within: Self.grace, orElse: .process(.signal(old, .kill))), ready,
+    ]
+    guard plan.isAPIServer(row) || row.command[1] == "dns" else {
+      return [restart, done("restarted")]
+    }
+    let failure = HostReadiness(plan).failWithLog(
+      "cannot replace \(row.name): the new process did not take over in time; "
+        + "the old process is still serving requests", of: row.name)
+    return HostStep.process(.checkHandover(old)).then { host in
+      let predecessor = host.directory.predecessorPIDFile(of: row.name)
+      // The rename makes the supervisor start a successor, which then terminates the old process.
+      return [
+        .file(.rename(host.directory.pidFile(of: row.name), to: predecessor)),
+        awaitExit(within: Self.handoverTimeout, orElse: failure), .file(.remove([predecessor])),
+        ready, done("replaced without closing its sockets"),
       ]
-      guard plan.isAPIServer(row) || row.command[1] == "dns" else {
-        return [restart, done("restarted")]
-      }
-      let predecessor = directory.predecessorPIDFile(of: row.name)
-      let failure = HostReadiness(plan).failWithLog(
-        "cannot replace \(row.name): the new process did not take over in time; "
-          + "the old process is still serving requests", of: row.name)
-      return HostStep.process(.checkHandover(old)).then { _ in
-        // The rename makes the supervisor start a successor, which then terminates the old process.
-        [
-          .file(.rename(directory.pidFile(of: row.name), to: predecessor)),
-          awaitExit(within: Self.handoverTimeout, orElse: failure), .file(.remove([predecessor])),
-          ready,
-          done("replaced without closing its sockets"),
-        ]
-      } orElse: {
-        [
-          restart,
-          done(
-            "restarted, because the listening sockets cannot be passed to the new process: \($0)"),
-        ]
-      }
+    } orElse: {
+      let reason = "the listening sockets cannot be passed to the new process: \($0)"
+      return [restart, done("restarted, because " + reason)]
     }
   }
+}
+
+extension ClusterDirectory {
+  /// The file that counts the recent crashes of a process.
+  public func crashCountFile(of process: String) -> String { "\(run)/\(process).crashes" }
 }
 
 extension HostState {

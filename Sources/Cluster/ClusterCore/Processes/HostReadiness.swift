@@ -19,31 +19,43 @@ public struct HostReadiness: Sendable {
 
   public func awaitProcess(_ name: String) -> HostStep {
     if let member = plan.members.first(where: { $0.name == name }) { return awaitMember(member) }
+    let observe = HostStep.process(.read([name])).then { host in
+      host.processes[name].map { probe(name, $0, in: host.directory) } ?? []
+    }
+    let wait = observe.repeating(within: Self.timeout) {
+      $0.readiness == .ready ? nil : $0.readiness.text
+    } orElse: {
+      failWithLog("\(name) is \($0)", of: name)
+    }
+    return [.update { $0.readiness = .unreachable("not running") }, wait]
+  }
+
+  /// Sets `readiness` for a running process.
+  private func probe(_ name: String, _ process: HostProcess, in directory: ClusterDirectory)
+    -> HostStep
+  {
     if let server = plan.apiServers.first(where: { $0.name == name }) {
-      return awaitReadiness(of: name) { _ in .peer(.probeAPIServer(plan, server)) }
+      return .peer(.probeAPIServer(plan, server))
     }
     if let component = plan.components.first(where: { $0.name == name }) {
-      return .withStore(of: plan, awaitElections(of: component))
+      return HostStep.withStore(of: plan, .store(.read(LeaderElections.request))).check {
+        let elections = LeaderElections($0.store.range.kvs, on: plan.membership?.host)
+        let hasJoined = elections.isCandidate(component, process)
+        $0.readiness = hasJoined ? .ready : .notReady("it has not joined leader election")
+      }
     }
-    return .decide { host in
-      if let daemon = plan.activeNetwork(in: host.directory)?.daemons.first(where: {
-        $0.name == name
-      }) {
-        return awaitReadiness(of: name) { _ in .peer(.probeDaemon(plan, daemon)) }
-      }
-      let isNode = plan.nodes.contains(name)
-      guard isNode || name == HostMembership.hostAgentName else {
-        return awaitReadiness(of: name) { _ in .update { $0.readiness = .ready } }
-      }
-      // A heartbeat may be left over from an earlier process, but a session file identifies one.
-      let file = isNode ? host.directory.sessionFile(of: name) : host.directory.hostAgentSession
-      return awaitReadiness(of: name) { process in
-        HostStep.file(.read(file)).check {
-          let isCurrent =
-            $0.contents?.hasPrefix(Bytes("\(process.pid) \(process.startTicks) ")) == true
-          $0.readiness = isCurrent ? .ready : .notReady("it has not connected to the store")
-        }
-      }
+    if let daemon = plan.activeNetwork(in: directory)?.daemons.first(where: { $0.name == name }) {
+      return .peer(.probeDaemon(plan, daemon))
+    }
+    let isNode = plan.nodes.contains(name)
+    guard isNode || name == HostMembership.hostAgentName else {
+      return .update { $0.readiness = .ready }
+    }
+    // A heartbeat may be left over from an earlier process, but a session file identifies one.
+    let file = isNode ? directory.sessionFile(of: name) : directory.hostAgentSession
+    return HostStep.file(.read(file)).check {
+      let isCurrent = $0.contents?.hasPrefix(Bytes("\(process.pid) \(process.startTicks) ")) == true
+      $0.readiness = isCurrent ? .ready : .notReady("it has not connected to the store")
     }
   }
 
@@ -88,29 +100,6 @@ public struct HostReadiness: Sendable {
       failWithLog("store member \(member.name) is not serving: \($0)", of: member.name)
     }
     return .withStore(of: plan, at: [member.clientURL], timeout: .seconds(1), wait)
-  }
-
-  private func awaitElections(of component: ClusterComponent) -> HostStep {
-    awaitReadiness(of: component.name) { process in
-      HostStep.store(.read(LeaderElections.request)).check {
-        let elections = LeaderElections($0.store.range.kvs, on: plan.membership?.host)
-        $0.readiness =
-          elections.isCandidate(component, process)
-          ? .ready : .notReady("it has not joined leader election")
-      }
-    }
-  }
-
-  private func awaitReadiness(
-    of name: String, _ probe: @escaping @Sendable (HostProcess) -> HostStep
-  ) -> HostStep {
-    let observe = HostStep.process(.read([name])).then { $0.processes[name].map(probe) ?? [] }
-    let wait = observe.repeating(within: Self.timeout) {
-      $0.readiness == .ready ? nil : $0.readiness.text
-    } orElse: {
-      failWithLog("\(name) is \($0)", of: name)
-    }
-    return [.update { $0.readiness = .unreachable("not running") }, wait]
   }
 
   func failWithLog(_ message: String, of process: String) -> HostStep {

@@ -4,15 +4,11 @@ import Objects
 
 /// The candidates of the control plane's leader elections, read from `/election/`.
 public struct LeaderElections: Sendable {
-  private struct Candidate {
-    let reconciler: String
-    let identity: String
-    let created: Int64
-  }
-
-  private var candidates: [Candidate] = []
+  private var identities: Set<String> = []
+  /// The identity of the oldest candidate of each reconciler.
+  private var leaders: [String: String] = [:]
   /// The host whose processes are queried, in a multi-host cluster.
-  private var host: Host?
+  private let host: Host?
 
   public static var request: RangeRequest { RangeRequest(prefix: KeyCollection.candidates.prefix) }
 
@@ -21,11 +17,10 @@ public struct LeaderElections: Sendable {
 
   public init(_ entries: [KeyValue], on host: Host? = nil) {
     self.host = host
-    for entry in entries {
+    for entry in entries.sorted(by: { $0.createRevision < $1.createRevision }) {
       guard case .candidate(let reconciler, _)? = StoreKey(entry.key) else { continue }
-      candidates.append(
-        Candidate(reconciler: reconciler, identity: entry.value.text, created: entry.createRevision)
-      )
+      identities.insert(entry.value.text)
+      if leaders[reconciler] == nil { leaders[reconciler] = entry.value.text }
     }
   }
 
@@ -37,47 +32,37 @@ public struct LeaderElections: Sendable {
         ? names.joined(separator: ", ") : "\(names.count) reconcilers")
   }
 
-  public var reconcilers: Set<String> { Set(candidates.map(\.reconciler)) }
+  public var reconcilers: Set<String> { Set(leaders.keys) }
 
   /// The hosts that have a candidate, in a multi-host cluster.
   public var hosts: Set<String> {
-    Set(candidates.compactMap { $0.identity.split(atLast: "@").map { String($0.after) } })
+    Set(identities.compactMap { $0.split(atLast: "@").map { String($0.after) } })
   }
 
   /// Whether this process of the component is a candidate in any election.
   public func isCandidate(_ component: ClusterComponent, _ process: HostProcess) -> Bool {
-    candidates.map(\.identity).contains(identity(component, process))
+    identities.contains(identity(component, process))
   }
 
   /// Returns the names of the elections in which this process is the oldest candidate.
   public func reconcilersLedBy(_ component: ClusterComponent, _ process: HostProcess) -> [String] {
-    leaders.filter { $0.identity == identity(component, process) }.map(\.reconciler)
+    reconcilers(ledBy: identity(component, process))
   }
 
   /// Returns the identity of a reconciler's leader, such as `scheduler-4711`, or nil if it has no
   /// candidate.
-  public func leader(of reconciler: String) -> String? {
-    leaders.first { $0.reconciler == reconciler }?.identity
-  }
+  public func leader(of reconciler: String) -> String? { leaders[reconciler] }
 
   /// The identity of each candidate, with the elections that it leads.
   public var summaries: [(identity: String, state: String)] {
-    let led = Dictionary(grouping: leaders, by: \.identity)
-    return Set(candidates.map(\.identity)).sorted().map {
-      ($0, Self.leadershipText(leading: led[$0]?.map(\.reconciler) ?? []))
-    }
+    identities.sorted().map { ($0, Self.leadershipText(leading: reconcilers(ledBy: $0))) }
   }
 
   private func identity(_ component: ClusterComponent, _ process: HostProcess) -> String {
     "\(component.role.rawValue)-\(process.pid)" + (host.map { "@" + $0.name } ?? "")
   }
 
-  private var leaders: [Candidate] {
-    var oldest: [String: Candidate] = [:]
-    for candidate in candidates
-    where candidate.created < oldest[candidate.reconciler]?.created ?? .max {
-      oldest[candidate.reconciler] = candidate
-    }
-    return oldest.keys.sorted().compactMap { oldest[$0] }
+  private func reconcilers(ledBy identity: String) -> [String] {
+    leaders.filter { $0.value == identity }.keys.sorted()
   }
 }

@@ -3,7 +3,7 @@ import JSON
 
 /// The processes that `keelson supervise` keeps running, stored in `run/processes.json`.
 public struct ProcessTable: Hashable, Sendable {
-  public struct Row: Hashable, Sendable {
+  public struct Row: Hashable, JSONRecord {
     public var name: String
     /// The program's path, then its arguments.
     public var arguments: [String]
@@ -17,6 +17,13 @@ public struct ProcessTable: Hashable, Sendable {
     public var command: [String] {
       arguments[0].hasSuffix("/nsenter") ? Array(arguments.dropFirst(2)) : arguments
     }
+
+    public static let jsonDefaults = Row(name: "", arguments: [])
+    public static let jsonMembers: Members = [
+      .required("name", \.name) { $0.isEmpty || $0.contains(byte: "/") ? nil : $0 },
+      .optional("isPod", \.isPod), .optional("isAddOn", \.isAddOn),
+      .required("arguments", \.arguments) { $0.first?.hasPrefix(bytes: "/") == true ? $0 : nil },
+    ]
   }
 
   public var rows: [Row]
@@ -29,7 +36,7 @@ public struct ProcessTable: Hashable, Sendable {
   public static let recordPIDCommand = "__recorded"
   private static let format = "keelson.processes/1"
 
-  public init(rows: [Row], program: String?) {
+  public init(rows: [Row], program: String? = nil) {
     self.rows = rows
     self.program = program
   }
@@ -37,14 +44,8 @@ public struct ProcessTable: Hashable, Sendable {
   public subscript(name: String) -> Row? { rows.first { $0.name == name } }
 
   public var encoded: Bytes {
-    let processes = rows.map { row -> JSONValue in
-      [
-        "name": row.name.json, "isPod": row.isPod.json, "isAddOn": row.isAddOn.json,
-        "arguments": row.arguments.json,
-      ]
-    }
     let value: JSONValue = [
-      "format": Self.format.json, "program": program.json, "processes": .array(processes),
+      "format": Self.format.json, "program": program.json, "processes": rows.json,
     ]
     return Bytes(value.text(.indented) + "\n")
   }
@@ -52,18 +53,9 @@ public struct ProcessTable: Hashable, Sendable {
   public init(decoding bytes: Bytes) throws(ClusterFileError) {
     let value = try JSONValue(clusterFile: bytes)
     guard value["format"]?.string == Self.format else { throw .invalid(field: "format") }
-    rows = []
-    program = value["program"]?.string
-    for element in value["processes"]?.array ?? [] {
-      let arguments = (element["arguments"]?.array ?? []).compactMap(\.string)
-      guard let name = element["name"]?.string, !name.isEmpty, !name.contains(byte: "/"),
-        arguments.first?.hasPrefix(bytes: "/") == true
-      else { throw .invalid(field: "processes") }
-      rows.append(
-        Row(
-          name: name, arguments: arguments, isPod: element["isPod"]?.bool == true,
-          isAddOn: element["isAddOn"]?.bool == true))
-    }
+    let processes = value["processes"]?.array ?? []
+    self.init(rows: processes.compactMap(Row.decode), program: value["program"]?.string)
+    guard rows.count == processes.count else { throw .invalid(field: "processes") }
   }
 
   /// Returns the static pod for a component. It runs as a host process, so it needs no image.

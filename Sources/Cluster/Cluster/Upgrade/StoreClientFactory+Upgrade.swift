@@ -11,15 +11,9 @@ import ReconcilerKit
 import Registry
 
 /// The effects of an upgrade on who can reach workloads, hosts, metrics and backups.
-struct UpgradeReview {
-  let plan: ClusterPlan
-  let directory: ClusterDirectory
-  let loop: EventLoop
-
-  var store: StoreClientFactory { .init(plan: plan, directory: directory, loop: loop) }
-
+extension StoreClientFactory {
   /// Throws if a new version would stop serving an Ingress, or stop uploading backups.
-  func requireSafeChanges() async throws {
+  func requireSafeUpgrade() async throws {
     guard plan.roles.contains(.controlPlane) else { return }
     try await requireEffectiveIngressRestrictions()
     try await requireRestorableBackups()
@@ -28,23 +22,23 @@ struct UpgradeReview {
   /// Prints how to update the add-ons. An upgrade does not change their objects, because other
   /// hosts may not be upgraded yet, and a rollback could not restore them.
   func printOutdatedAddOns() async {
-    guard plan.roles.contains(.controlPlane) else { return }
-    // If the store is unavailable now, `keelson status` reports them later.
-    let outdated = try? await store.withStore {
-      try await $0.addOnRecords().compactMap(\.outdatedVersionFinding)
+    for finding in await addOnRecords().compactMap(\.outdatedVersionFinding) {
+      printOutput("\n" + finding.text, terminator: "")
     }
-    for finding in outdated ?? [] { printOutput("\n" + finding.text, terminator: "") }
+  }
+
+  /// Returns none if the store is unavailable now, because `keelson status` reports them later.
+  private func addOnRecords() async -> [AddOnRecord] {
+    guard plan.roles.contains(.controlPlane) else { return [] }
+    return (try? await withStore { try await $0.addOnRecords() }) ?? []
   }
 
   /// Throws if an Ingress has an empty or misspelled restriction, because the running version may
   /// still serve it.
   private func requireEffectiveIngressRestrictions() async throws {
     // The upgrade's own checks report an unavailable store.
-    let errors = try? await store.withStore { store -> [String] in
-      var view = ClusterView()
-      for object in try await store.objects.list(IngressClasses.kind, in: nil).objects {
-        _ = view.put(object)
-      }
+    let errors = try? await withStore { store -> [String] in
+      let view = ClusterView(try await store.objects.list(IngressClasses.kind, in: nil).objects)
       return try await store.objects.list(.ingress, in: nil).objects.compactMap { ingress in
         IngressAnnotations(ofServed: ingress.json, in: view)?.ineffectiveRestrictionError.map {
           "ingress/\(ingress.meta.name) -n \(ingress.meta.namespace): \($0)"
@@ -60,8 +54,8 @@ struct UpgradeReview {
 
   /// Throws if the backups would stop leaving the cluster, because their key has not been exported.
   private func requireRestorableBackups() async throws {
-    guard let settings = try? await StoredBackupSettings(from: store).settings, settings.isEnabled,
-      settings.usesBackupKey, try await !BackupKey.isExported(store)
+    guard let settings = try? await StoredBackupSettings(from: self).settings, settings.isEnabled,
+      settings.usesBackupKey, try await !BackupKey.isExported(self)
     else { return }
     guard !settings.leavesCluster else {
       throw CommandError(
@@ -74,18 +68,14 @@ struct UpgradeReview {
 
   /// Prints the setting that keeps the monitor open to its existing clients.
   func printOpenMonitor() async {
-    guard plan.roles.contains(.controlPlane) else { return }
-    let records = try? await store.withStore { try await $0.addOnRecords() }
-    let monitor = records?.first { $0.name == "monitoring" && $0.state == .enabled }
+    let monitor = await addOnRecords().first { $0.name == "monitoring" && $0.state == .enabled }
     guard monitor?.choices["authentication"] == "none" else { return }
     printOutput(
       "The add-on monitoring keeps the setting authentication=none, so all pods can read all "
         + "metrics.\nAfter the upgrade, give its clients a token, and set authentication=token; "
         + "see 'keelson help monitoring'.")
   }
-}
 
-extension StoreClientFactory {
   /// Prints the labels with which the upgrade keeps the existing workloads running.
   func printPodSecurityExemptions() async {
     guard plan.roles.contains(.controlPlane),
