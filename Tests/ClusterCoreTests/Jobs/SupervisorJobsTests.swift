@@ -116,6 +116,20 @@ import Testing
     }
   }
 
+  @Test func `the lock is tried for 10 seconds while a command shares it`() throws {
+    #expect(throws: SupervisorJobs.AlreadyRunning.self) { try host.run(SupervisorJobs.acquireLock) }
+    #expect(host.elapsed == .seconds(10))
+    host.state.isSupervised = true
+    try host.run(SupervisorJobs.acquireLock)
+    #expect(host.names == ["process.lockSupervisor"])
+  }
+
+  @Test func `a log rotation waits only briefly for a process to pause`() throws {
+    host.state.remainingProcesses = [JobTestHost.system.process]
+    try host.run(SupervisorJobs.awaitPause(of: host.state.remainingProcesses))
+    #expect(host.elapsed == .milliseconds(50))
+  }
+
   // MARK: - Certificates
 
   @Test func `the certificates that a command has checked are not read again until they are due`() {

@@ -91,7 +91,8 @@ extension NetlinkSocket {
     do {
       // The header is a `struct nfgenmsg`.
       return try dump(request, ignoringChanges: true) { try $0.attributes(after: 4) }
-    } catch .notFound {
+    } catch {
+      guard error == .notFound else { throw error }
       return []
     }
   }

@@ -19,20 +19,17 @@ extension ClusterPlan {
       protocols: ["http/1.1"])
     guard !volumes.isEmpty, let context = try? TLSContext(tls) else { return [:] }
     let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: context))
-    var servers = apiEndpoints(from: .loopback)[...]
-    var claims: [String: String] = [:]
-    for volume in volumes {
-      while let server = servers.first {
-        let url = "https://\(server)/api/v1/persistentvolumes/\(volume)"
-        guard let response = try? await client.send("GET", URL(url), timeout: .seconds(3)) else {
-          servers.removeFirst()
-          continue
-        }
-        let claim = (try? JSONValue(parsing: response.body))?["spec"]?["claimRef"]
+    var (claims, remaining) = ([String: String](), volumes[...])
+    for server in apiEndpoints(from: .loopback) {
+      let url = "https://\(server)/api/v1/persistentvolumes/"
+      while let volume = remaining.first,
+        let response = try? await client.send("GET", URL(url + volume), timeout: .seconds(3))
+      {
+        remaining.removeFirst()
+        let claim = response.body.json?["spec"]?["claimRef"]
         if let namespace = claim?["namespace"]?.string, let name = claim?["name"]?.string {
           claims[volume] = "\(namespace)/\(name)"
         }
-        break
       }
     }
     return claims

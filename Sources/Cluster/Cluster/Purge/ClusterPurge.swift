@@ -44,9 +44,8 @@ struct ClusterPurge {
     return values.boolean("purge")
   }
 
-  /// Deletes the files of the stopped cluster. Returns whether volumes or add-on data were kept.
-  @discardableResult
-  func run(steps: StepPrinter) throws -> Bool {
+  /// Deletes the files of the stopped cluster.
+  func run(steps: StepPrinter) throws {
     let purge = try observe()
     // The cluster may have created a volume or a backup since the confirmation.
     try confirm(purge.losses.filter { !confirmed.contains($0) }, claims: [:])
@@ -65,7 +64,6 @@ struct ClusterPurge {
       steps.printStep("later", "no command deletes these backups and keys; delete them yourself")
     }
     steps.printStep("purge", try removeDirectory(keeping: purge.kept))
-    return keepsData
   }
 
   private func observe() throws -> PurgePlan {

@@ -15,10 +15,8 @@ extension HostShell {
       for name in names { state.processes[name] = try system.process(name).map(HostProcess.init) }
     case .inspect(let table):
       state.isSupervised = try system.isSupervised()
-      let programs =
-        [(ProcessTable.supervisorName, state.files.environment.system.executable)]
-        + table.rows.map { ($0.name, $0.command[0]) }
-      for (name, program) in programs {
+      let programs = table.rows.map { ($0.name, $0.command[0]) }
+      for (name, program) in [(ProcessTable.supervisorName, state.system.executable)] + programs {
         state.processes[name] = try system.process(name).flatMap {
           try HostProcess(inspecting: $0, expecting: program)
         }
@@ -29,6 +27,10 @@ extension HostShell {
         HostProcess.init)
     case .readPods(let nodes):
       state.remainingProcesses = try nodes.flatMap(system.podSupervisors).map(HostProcess.init)
+    case .readUnpaused(let processes):
+      state.remainingProcesses = try processes.filter {
+        try $0.status?.threadStates().contains { !"TtZX".contains($0) } == true
+      }
     case .checkHandover(let process):
       try ProcessDescriptor(pid: process.pid).copyDescriptor(0).close()
     case .signal(let process, let signal):
@@ -37,8 +39,8 @@ extension HostShell {
         status, signal == .terminate ? .terminate : signal == .kill ? .kill : .hangUp)
     case .terminate(let processes, let grace):
       state.killedCount = try system.terminate(processes.compactMap { try $0.status }, grace: grace)
-    case .startSupervisor(let arguments):
-      try startSupervisor(arguments)
+    case .startSupervisor(let arguments): try startSupervisor(arguments)
+    case .lockSupervisor: state.isSupervised = try supervisor?.tryLock() == true
     case .checkSupervisor:
       guard let exit = try startedSupervisor?.reapIfExited() else { return }
       throw CommandError(
@@ -47,13 +49,13 @@ extension HostShell {
     case .startShutdown:
       // Other hosts may already be replacing the pods. This path works even after the file is
       // replaced.
-      _ = try spawn(
-        "/proc/self/exe", ["down", "--grace-period=0s"], output: StandardStream.error.rawValue)
+      let down = ["/proc/self/exe", "down", "--dir", directory.path, "--grace-period=0s"]
+      _ = try Process.spawn(.init(daemon: down, output: StandardStream.error.rawValue))
     case .readBuild(let program):
-      let executable = KeelsonExecutable(program)
-      state.build = (
-        executable.build.version, executable.storeFormat ?? 0 > StoreConfiguration.newestFormat
-      )
+      let executable = KeelsonExecutable(path: program)
+      state.build.version = executable.build.version
+      state.build.hasNewerStoreFormat =
+        executable.storeFormat ?? 0 > StoreConfiguration.newestFormat
     case .checkVersions(let plan): try system.requireSupportedVersions(plan)
     case .checkCapabilities(let process):
       guard let name = OCIRuntime.firstCapability(missingFrom: process.pid) else { return }
@@ -61,7 +63,9 @@ extension HostShell {
         "the cluster is running without the capability \(name), which containers require",
         advice: "run 'keelson down', then 'keelson up'")
     case .checkPrivileges:
-      try warnAboutPrivileges()
+      // An add-on that has just started may not have dropped root privileges yet.
+      let problem = try PrivilegeDropper.runningAsRootProblem(in: directory, includingAddOns: false)
+      if let (text, fix) = problem { printError("Warning: \(text); \(fix)") }
     case .savePreviousVersion(let process, let table): try savePreviousVersion(of: process, table)
     case .findSidecars(let plan):
       state.sidecars = SidecarPlan(store: plan, directory: directory).findLeftovers()
@@ -79,26 +83,16 @@ extension HostShell {
 
   private func startSupervisor(_ arguments: [String]) throws {
     let log = try Files.open(
-      directory.logFile(of: ProcessTable.supervisorName), [.write, .create, .append], mode: 0o600)
-    startedSupervisor = try spawn(
-      try Machine.executablePath(), ["supervise"] + arguments, output: log.rawValue)
+      directory.logFile(of: ProcessTable.supervisorName), [.write, .create, .append])
+    let command = [try Machine.executablePath(), "supervise", "--dir", directory.path] + arguments
+    startedSupervisor = try Process.spawn(.init(daemon: command, output: log.rawValue))
     try log.close()
-  }
-
-  private func warnAboutPrivileges() throws {
-    // An add-on that has just started may not have dropped root privileges yet.
-    if let (text, fix) = try PrivilegeDropper.runningAsRootProblem(
-      in: directory, includingAddOns: false)
-    {
-      printError("Warning: \(text); \(fix)")
-    }
   }
 
   private func requestShutdown(of nodes: [String], graceSeconds seconds: Int, drains: Bool) throws {
     var request = NodeShutdownRequest(
-      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostBootIdentity.bootID(),
-      graceSeconds: seconds,
-      criticalGraceSeconds: min(seconds, 30))
+      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try Machine.bootID(),
+      graceSeconds: seconds, criticalGraceSeconds: min(seconds, 30))
     (request.preservesPods, request.drains) = (true, drains)
     // Do not overwrite an active request from `keelson node shutdown`.
     for files in nodes.map(shutdownFiles)
@@ -107,14 +101,6 @@ extension HostShell {
 
   private func shutdownFiles(of node: String) -> NodeShutdownFiles {
     NodeShutdownFiles(NodeDirectory(directory.nodePath(node)))
-  }
-
-  private func spawn(_ program: String, _ arguments: [String], output: Int32) throws -> Process {
-    var specification = ProcessSpecification(
-      program, arguments.prefix(1) + ["--dir", directory.path] + arguments.dropFirst())
-    specification.descriptors = [nil, output, output]
-    (specification.directory, specification.newSession) = ("/", true)
-    return try Process.spawn(specification)
   }
 
   /// The old executable is copied from a running process, because its file is already replaced. A

@@ -59,19 +59,24 @@ final class HostShell {
     return task.state
   }
 
-  /// Runs a step before the process has an event loop.
-  @discardableResult
-  static func runWithoutLoop(_ step: HostStep, in directory: ClusterDirectory) throws -> HostState {
+  /// Runs a step without the process's event loop, so that no other task runs while it sleeps.
+  @discardableResult static func runWithoutLoop(
+    _ step: HostStep, in directory: ClusterDirectory, for supervisor: ClusterSupervisor? = nil
+  ) throws -> HostState {
     var task = HostTask(step, state: try initialState(in: directory))
     let shell = HostShell(directory, loop: try EventLoop())
+    shell.supervisor = supervisor
     while let effect = try task.nextEffect() {
       do {
-        guard try shell.performNow(effect, &task.state) else {
-          throw CommandError("the host has changed meanwhile", advice: "run the command again")
+        if case .sleep(let time) = effect {
+          _ = shell.loop.run(atMost: time) { false }
+        } else if try !shell.performNow(effect, &task.state) {
+          throw CommandError("this host's roles have changed", advice: "run the command again")
         }
       } catch {
         try task.fail(error)
       }
+      task.state.clock = clock
     }
     return task.state
   }

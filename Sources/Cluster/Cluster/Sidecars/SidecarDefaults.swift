@@ -2,7 +2,6 @@ import Base
 import ClusterCore
 public import CommandKit
 import Linux
-import NodeAgent
 import NodeAgentCore
 
 /// The default flags of a component that the user starts beside a store.
@@ -61,8 +60,16 @@ public enum SidecarDefaults {
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
       throw CommandError("\(command.name) needs the cluster network, which this host cannot create")
     }
+    if role == nil, let other = try ClusterProcesses(directory: directory).process(row.name) {
+      throw CommandError(
+        "\(row.name) is already running beside the store in \(directory.path), "
+          + "with PID \(other.pid)"
+      )
+    }
     if role == nil || store.membership == nil {
-      try writePIDFile(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
+      // The PID file is for `keelson status` and `keelson store down`. Of several replicas, it
+      // names the one that started last.
+      try Files.replace(directory.pidFile(of: role?.rawValue ?? row.name), with: ownPIDFileLine())
     }
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
@@ -82,18 +89,4 @@ public enum SidecarDefaults {
     return defaults + arguments
   }
 
-  /// Writes this process's PID file for `keelson status` and `keelson store down`. Of several
-  /// replicas, it names the one that started last.
-  private static func writePIDFile(
-    _ name: String, hasReplicas: Bool, in directory: ClusterDirectory
-  )
-    throws
-  {
-    if !hasReplicas, let other = try ClusterProcesses(directory: directory).process(name) {
-      throw CommandError(
-        "\(name) is already running beside the store in \(directory.path), with PID \(other.pid)")
-    }
-    guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
-    try Files.replace(directory.pidFile(of: name), with: identity.line)
-  }
 }

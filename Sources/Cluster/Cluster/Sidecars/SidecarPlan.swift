@@ -97,12 +97,8 @@ struct SidecarPlan {
     if store.isStandaloneStore { plan.nodeSettings.runtime = .containers }
     plan.hasStaticPods = false
     plan.nodes = Array(plan.nodes.prefix(1))
-    plan.apiServers = [
-      plan.apiServers.first ?? ClusterAPIServer.first
-    ]
-    plan.components = ClusterComponent.Role.allCases.map {
-      ClusterComponent.first($0)
-    }
+    plan.apiServers = [plan.apiServers.first ?? .first]
+    plan.components = ClusterComponent.Role.allCases.map(ClusterComponent.first)
     // The controller manager uses this estimate until a component tries to create the network.
     plan.network.isOn = Machine.userID == 0 && plan.nodeSettings.runtime == .containers
     return plan

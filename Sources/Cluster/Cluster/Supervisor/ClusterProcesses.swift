@@ -8,11 +8,11 @@ import NodeAgentCore
 /// Finds and signals a cluster's processes through the PID files in its directory.
 struct ClusterProcesses {
   let directory: ClusterDirectory
-  private let bootID: String
+  let bootID: String
 
   init(directory: ClusterDirectory) throws(Errno) {
     self.directory = directory
-    bootID = try HostBootIdentity.bootID()
+    bootID = try Machine.bootID()
   }
 
   /// Whether a cluster supervisor is running, as shown by its file lock.
@@ -27,13 +27,30 @@ struct ClusterProcesses {
   }
 
   func supervisor() throws(Errno) -> ProcessStatus? {
-    guard try isSupervised() else { return nil }
-    return try statusIfAlive(ProcessIdentity.readPIDFile(directory.superviseLock))
+    try isSupervised() ? process(inPIDFile: directory.superviseLock) : nil
   }
 
   func process(_ name: String) throws(Errno) -> ProcessStatus? {
     if name == ProcessTable.supervisorName { return try supervisor() }
-    return try statusIfAlive(ProcessIdentity.readPIDFile(directory.pidFile(of: name)))
+    return try process(inPIDFile: directory.pidFile(of: name))
+  }
+
+  /// Returns the old process that is handing its sockets over to the named one, if it is still
+  /// running.
+  func processBeingReplaced(of name: String) throws(Errno) -> ProcessStatus? {
+    try process(inPIDFile: directory.predecessorPIDFile(of: name))
+  }
+
+  private func process(inPIDFile path: String) throws(Errno) -> ProcessStatus? {
+    guard let identity = ProcessIdentity.readPIDFile(path), identity.boot == bootID,
+      let status = try ProcessStatus.read(pid: identity.pid)
+    else { return nil }
+    return status.startTicks == identity.startTicks && !status.isZombie ? status : nil
+  }
+
+  /// Returns those of the named processes that are running.
+  func running(_ names: [String]) throws -> [(name: String, process: ProcessStatus)] {
+    try names.compactMap { name in try process(name).map { (name, $0) } }
   }
 
   /// Returns the ID of the user as which a process runs, or nil if it is not running.
@@ -41,25 +58,10 @@ struct ClusterProcesses {
     try process(name).flatMap { try? Files.status("/proc/\($0.pid)").owner }
   }
 
-  /// Returns the old process that is handing its sockets over to the named one, if it is still
-  /// running.
-  func processBeingReplaced(of name: String) throws(Errno) -> ProcessStatus? {
-    try statusIfAlive(ProcessIdentity.readPIDFile(directory.predecessorPIDFile(of: name)))
-  }
-
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
-    var supervisors: [ProcessStatus] = []
-    for pod in try NodeDirectory(directory.nodePath(node)).listPodDirectories() {
-      // The pod may have been removed since it was listed.
-      guard (try? pod.isSupervised()) == true else { continue }
-      if let holder = try pod.lockHolderProcess() { supervisors.append(holder) }
-    }
-    return supervisors
-  }
-
-  private func statusIfAlive(_ identity: ProcessIdentity?) throws(Errno) -> ProcessStatus? {
-    guard let identity, try identity.isAlive(boot: bootID) else { return nil }
-    return try ProcessStatus.read(pid: identity.pid)
+    // A pod may have been removed since it was listed.
+    try NodeDirectory(directory.nodePath(node)).listPodDirectories()
+      .filter { (try? $0.isSupervised()) == true }.compactMap { try $0.lockHolderProcess() }
   }
 
   /// Sends SIGTERM, and SIGKILL after the grace period. Returns the number of processes that had to
@@ -68,19 +70,14 @@ struct ClusterProcesses {
     for process in processes { try signal(process, .terminate) }
     let deadline = Machine.now() + grace
     var killed = 0
-    for process in processes {
+    for process in processes.map(identity) {
       let remaining = max(.zero, deadline - Machine.now())
-      if try waitForExit(of: process, within: remaining) { continue }
-      try signal(process, .kill)
+      if try process.waitForExit(within: remaining, boot: bootID) { continue }
+      try process.signal(.kill, boot: bootID)
       killed += 1
-      _ = try waitForExit(of: process, within: .seconds(10))
+      _ = try process.waitForExit(within: .seconds(10), boot: bootID)
     }
     return killed
-  }
-
-  /// Returns those of the named processes that are running.
-  func running(_ names: [String]) throws -> [(name: String, process: ProcessStatus)] {
-    try names.compactMap { name in try process(name).map { (name, $0) } }
   }
 
   /// Terminates a process so that the supervisor restarts it immediately, without backoff.
@@ -90,36 +87,24 @@ struct ClusterProcesses {
   }
 
   func signal(_ process: ProcessStatus, _ signal: Signal) throws(Errno) {
-    do throws(Errno) {
-      let handle = try ProcessDescriptor(pid: process.pid)
-      guard try isStillRunning(process) else { return }
-      try handle.signal(signal)
-    } catch {
-      if error != .noProcess { throw error }
-    }
+    try identity(of: process).signal(signal, boot: bootID)
   }
 
-  private func waitForExit(of process: ProcessStatus, within limit: Duration) throws(Errno) -> Bool
-  {
-    do throws(Errno) {
-      let handle = try ProcessDescriptor(pid: process.pid)
-      // A process whose main thread is a zombie may still have threads, which keep its files open.
-      guard try ProcessStatus.read(pid: process.pid)?.startTicks == process.startTicks else {
-        return true
-      }
-      var epoll = try Epoll()
-      try epoll.add(handle.rawValue, .readable, data: 0)
-      var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-      try epoll.wait(milliseconds: Int32(limit.milliseconds), into: &events)
-      return !events.isEmpty
-    } catch {
-      if error == .noProcess { return true }
-      throw error
-    }
+  func identity(of process: ProcessStatus) -> ProcessIdentity {
+    ProcessIdentity(pid: process.pid, startTicks: process.startTicks, boot: bootID)
   }
+}
 
-  private func isStillRunning(_ process: ProcessStatus) throws(Errno) -> Bool {
-    guard let current = try ProcessStatus.read(pid: process.pid) else { return false }
-    return current.startTicks == process.startTicks && !current.isZombie
+/// Returns the contents of a PID file that names this process.
+func ownPIDFileLine() throws(Errno) -> Bytes {
+  guard let identity = try ProcessIdentity.current() else { throw .noProcess }
+  return identity.line
+}
+
+extension ProcessSpecification {
+  /// Creates a process that outlives its parent, and writes its output and errors to `output`.
+  init(daemon arguments: [String], output: Int32) {
+    self.init(arguments[0], Array(arguments.dropFirst()))
+    (descriptors, directory, newSession) = ([nil, output, output], "/", true)
   }
 }

@@ -16,25 +16,21 @@ import StoreServer
 final class ClusterSupervisor {
   private let directory: ClusterDirectory
   private let loop: EventLoop
-  private let logger: Logger
-  private let bootID: String
+  private let logger = Logger("supervise")
   private let lock: FileDescriptor
-  private let lastSync: CompletedCertificateSync?
   private var jobs: HostJobRunner?
   private let firewall: FirewallMonitor
   private let network: NetworkMonitor
-  private let heartbeat: SupervisorHeartbeat
   private let status: StatusSocketServer
-  private var watch: DirectoryWatchSource?
-  private var signals: SignalSource?
   private let host: CoreHost<ProcessSupervision>
   private let system: ClusterProcesses
-  private let logs: ComponentLogs
   private var processes: [String: SupervisedProcess] = [:]
-  /// The rows of the process table, including those of static pods.
-  private var rows: [ProcessTable.Row] = []
-  private var program: String?
+  /// The process table, which also has the rows of static pods.
+  private var table = ProcessTable(rows: [])
   private var isStopping = false
+
+  private var heartbeat: SupervisorHeartbeat { SupervisorHeartbeat(directory: directory) }
+  private var logs: ComponentLogs { ComponentLogs(processes: system) }
 
   private struct SupervisedProcess {
     var row: ProcessTable.Row
@@ -43,79 +39,48 @@ final class ClusterSupervisor {
     var watcher: ProcessWatcher?
   }
 
-  enum Failure: Error {
-    case locked
-    case system(String, Errno)
-    case table(ClusterFileError)
-
-    var message: String {
-      switch self {
-      case .locked: "another cluster supervisor is already running in this directory"
-      case .system(let context, let errno): "\(context): \(errno)"
-      case .table(let failure): "processes.json: \(failure)"
-      }
-    }
-  }
-
-  init(
-    directory: ClusterDirectory, lastSync: CompletedCertificateSync?, loop: EventLoop,
-    logger: Logger
-  ) throws(Failure) {
-    (self.directory, self.loop, self.logger) = (directory, loop, logger)
-    self.lastSync = lastSync
+  init(directory: ClusterDirectory, loop: EventLoop) throws {
+    (self.directory, self.loop) = (directory, loop)
     firewall = FirewallMonitor(directory: directory, logger: logger)
     network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
-    heartbeat = SupervisorHeartbeat(directory: directory)
     status = StatusSocketServer(directory: directory, loop: loop, logger: logger)
     host = CoreHost(ProcessSupervision(), on: loop)
-    do throws(Errno) {
-      system = try ClusterProcesses(directory: directory)
-      logs = ComponentLogs(processes: system)
+    system = try ClusterProcesses(directory: directory)
+    lock = try CommandError.withContext(directory.run) {
       try Files.makeDirectories(directory.logs)
-      lock = try Files.open(directory.superviseLock, [.write, .create], mode: 0o600)
-      bootID = try HostBootIdentity.bootID()
-      try Self.acquireLock(lock)
-      guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
-      try lock.truncate(to: 0)
-      try lock.write(identity.line, at: 0)
-    } catch {
-      if error == .wouldBlock { throw .locked }
-      throw .system(directory.run, error)
+      return try Files.open(directory.superviseLock, [.write, .create])
     }
   }
 
-  /// Acquires the lock, or throws `wouldBlock` if another supervisor holds it. Commands briefly
-  /// take a shared lock to check for a supervisor, so this waits for them.
-  private static func acquireLock(_ lock: borrowing FileDescriptor) throws(Errno) {
-    let deadline = Machine.now() + .seconds(10)
-    var timer = try Epoll()
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    while try !lock.tryLock() {
-      guard Machine.now() < deadline, try lock.tryLock(exclusive: false) else { throw .wouldBlock }
-      try timer.wait(milliseconds: 5, into: &events)
+  /// Performs `ProcessEffect.lockSupervisor`, and returns whether the lock is exclusive.
+  func tryLock() throws -> Bool {
+    guard try lock.tryLock() else {
+      guard try lock.tryLock(exclusive: false) else { throw SupervisorJobs.AlreadyRunning() }
+      return false
     }
+    try CommandError.withContext(directory.run) {
+      try lock.truncate(to: 0)
+      try lock.write(ownPIDFileLine(), at: 0)
+    }
+    return true
   }
 
   /// Serves until SIGTERM.
-  func run() throws {
+  func run(lastSync: CompletedCertificateSync?) throws {
+    try HostShell.runWithoutLoop(SupervisorJobs.acquireLock, in: directory, for: self)
     heartbeat.write()
-    do throws(Errno) {
-      signals = try SignalSource([.child, .terminate, .interrupt, .hangUp], loop: loop) {
-        [weak self] in
-        self?.handleSignal($0)
-      }
-      Signal.pipe.ignore()
-      let watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
-        self?.handleChanges(
-          of: Set(changes.map { $0.directory == nil ? "processes.json" : $0.name }))
+    Signal.pipe.ignore()
+    // The loop retains both sources.
+    try CommandError.withContext("watch \(directory.run)") {
+      _ = try SignalSource(
+        [.child, .terminate, .interrupt, .hangUp], loop: loop, handler: handleSignal)
+      let watch = try DirectoryWatchSource(loop: loop) { [self] changes in
+        handleChanges(of: Set(changes.map { $0.directory == nil ? "processes.json" : $0.name }))
       }
       _ = try watch.addWatch(directory.run)
       if Files.exists(directory.pki) { _ = try watch.addWatch(directory.pki) }
-      self.watch = watch
-    } catch {
-      throw Failure.system("watch \(directory.run)", error)
     }
-    host.setEffectHandler { [weak self] in self?.perform($0) }
+    host.setEffectHandler { [self] in perform($0) }
     try readProcessTable()
     jobs = try HostJobRunner(SupervisorJobs.all(lastSync: lastSync), in: directory, loop: loop) {
       [unowned self] in
@@ -132,7 +97,11 @@ final class ClusterSupervisor {
     }
     if includes(directory.processesFile) { reloadProcessTable() }
     startReplacementProcesses()
-    if includes(directory.backoffResetFile) { resetBackoff() }
+    if includes(directory.backoffResetFile) {
+      // A count that cannot be removed expires within a minute.
+      for name in processes.keys { try? Files.remove(directory.crashCountFile(of: name)) }
+      host.enqueue(.backoffReset)
+    }
     if names.contains(where: { $0.hasSuffix(bytes: ".key") }) { jobs?.trigger(.keys) }
     if includes(directory.backupTriggerFile) { jobs?.trigger(.backupSettings) }
     if includes(
@@ -169,7 +138,7 @@ final class ClusterSupervisor {
     case .updateFirewall: try firewall.check(isForced: state.isTriggered)
     case .updateFileCopies:
       // All API servers have the same flags.
-      let copies = ReloadedFileCopies(rows.flatMap(\.arguments), in: directory)
+      let copies = ReloadedFileCopies(table.rows.flatMap(\.arguments), in: directory)
       ProcessProblemsFile.set(copies?.updateExisting() ?? [], of: "copies")
       state.delay = copies.map { _ in ReloadedFileCopies.updateInterval }
     case .testPodNetwork:
@@ -188,29 +157,33 @@ final class ClusterSupervisor {
   /// Restores the ownership of keys, because a key that a user has replaced belongs to root.
   private func restoreKeyOwnership() {
     var hasCertificateAccess = false
-    for row in rows {
+    for row in table.rows {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
         (try? system.userID(of: row.name)) == files.user.id
       else { continue }
-      do throws(Errno) {
+      attempt("give a component access to its keys", row.name) {
         if !hasCertificateAccess { try ComponentFiles.grantCertificateAccess(in: directory) }
         hasCertificateAccess = true
         try files.grantKeyOwnership()
-      } catch {
-        logger.warn(
-          "failed to give a component access to its keys", ["process": row.name, "error": error])
       }
     }
   }
 
   private func rotateLogs() {
-    for name in ["supervise"] + processes.keys.sorted() {
-      do throws(Errno) {
-        try logs.rotate(name)
-      } catch {
+    for name in [ProcessTable.supervisorName] + processes.keys.sorted() {
+      do { try logs.rotate(name) } catch {
         logger.warn(
-          "failed to rotate a log", ["path": directory.logFile(of: name), "error": error])
+          "failed to rotate a log", ["path": directory.logFile(of: name), "error": "\(error)"])
       }
+    }
+  }
+
+  /// Logs the error of an action on one process, which must not affect the others.
+  private func attempt(
+    _ action: String, _ name: String, level: LogLevel = .warn, _ body: () throws -> Void
+  ) {
+    do { try body() } catch {
+      logger.log(level, "failed to \(action)", ["process": name, "error": "\(error)"])
     }
   }
 
@@ -228,7 +201,7 @@ final class ClusterSupervisor {
 
   private func execNewProgram() {
     reloadProcessTable()
-    guard let program else { return }
+    guard let program = table.program else { return }
     logger.info(
       "restarting with the new binary; supervised processes keep running", ["program": program])
     // The new binary keeps the PID, and must not count as hung while it starts.
@@ -240,66 +213,51 @@ final class ClusterSupervisor {
   }
 
   private func reloadProcessTable() {
-    do throws(Failure) {
-      try readProcessTable()
-    } catch {
+    do { try readProcessTable() } catch {
       logger.error(
         "failed to reload the list of cluster components; new components will not be started",
-        ["error": error.message])
+        ["error": "\(error)"])
     }
   }
 
   /// Loads the process table and supervises its new rows. Removing a row does not stop its process,
   /// but a removed add-on is no longer restarted.
-  private func readProcessTable() throws(Failure) {
-    let bytes: Bytes
-    do throws(Errno) { bytes = try Files.read(directory.processesFile) } catch {
-      throw .system(directory.processesFile, error)
-    }
-    let table: ProcessTable
-    do throws(ClusterFileError) { table = try ProcessTable(decoding: bytes) } catch {
-      throw .table(error)
-    }
-    (program, rows) = (table.program, table.rows)
+  private func readProcessTable() throws {
+    table = try ProcessTable(in: directory)
     for (name, process) in processes where process.row.isAddOn && table[name] == nil {
-      removeProcess(name)
+      processes.removeValue(forKey: name)?.watcher?.cancel()
+      host.enqueue(.removed(name))
     }
     for row in table.rows where !row.isPod {
-      if processes[row.name] == nil {
-        processes[row.name] = SupervisedProcess(row: row)
-        adoptProcess(row.name)
-        host.enqueue(.added(row.name, pid: processes[row.name]?.pid))
-      } else {
-        // A changed command takes effect at the next start.
-        processes[row.name]?.row = row
+      // A changed command takes effect at the next start.
+      processes[row.name]?.row = row
+      guard processes[row.name] == nil else { continue }
+      processes[row.name] = SupervisedProcess(row: row)
+      attempt("resume monitoring a running cluster component", row.name, level: .error) {
+        try adopt(row.name)
       }
+      host.enqueue(.added(row.name, pid: processes[row.name]?.pid))
     }
-  }
-
-  private func removeProcess(_ name: String) {
-    processes.removeValue(forKey: name)?.watcher?.cancel()
-    host.enqueue(.removed(name))
   }
 
   /// Reaps all exited children, which may include adopted processes and processes that are being
   /// replaced.
   private func reapChildren() {
-    do throws(Errno) {
-      while let (pid, exit) = try Process.reapAnyExitedChild() {
-        status.handleChildExit(pid)
-        for (name, process) in processes where process.pid == pid && process.watcher == nil {
-          if Files.exists(directory.restartMarker(of: name)) {
-            logger.info("process stopped for a restart", ["process": name])
-          } else {
-            logger.warn("process exited", ["process": name, "status": exit.shellCode])
+    // The call fails only if there are no children.
+    while let (pid, exit) = try? Process.reapAnyExitedChild() {
+      status.handleChildExit(pid)
+      for (name, process) in processes where process.pid == pid && process.watcher == nil {
+        let requestsRestart = exit.shellCode == StoreProcess.restartExitCode
+        if Files.exists(directory.restartMarker(of: name)) {
+          logger.info("process stopped for a restart", ["process": name])
+        } else {
+          logger.warn("process exited", ["process": name, "status": exit.shellCode])
+          if exit.shellCode != 0, !requestsRestart {
+            CrashCount(of: name, in: directory).increment()
           }
-          let requestsRestart = exit.shellCode == StoreProcess.restartExitCode
-          if !requestsRestart { CrashCount(of: name, in: directory).record(exit) }
-          handleExit(name, pid: pid, requestsRestart: requestsRestart)
         }
+        handleExit(name, pid: pid, requestsRestart: requestsRestart)
       }
-    } catch {
-      precondition(error == .noChild, "a child cannot be waited for: \(error)")
     }
   }
 
@@ -308,12 +266,6 @@ final class ClusterSupervisor {
     processes[name]?.watcher = nil
     let wasRequested = (try? Files.remove(directory.restartMarker(of: name))) != nil
     host.enqueue(.exited(name, pid: pid, wasRequested: wasRequested || requestsRestart))
-  }
-
-  private func resetBackoff() {
-    // A count that cannot be removed expires within a minute.
-    for name in processes.keys { try? CrashCount(of: name, in: directory).remove() }
-    host.enqueue(.backoffReset)
   }
 
   /// Starts the requested replacement processes. A command requests one by renaming a process's PID
@@ -332,18 +284,14 @@ final class ClusterSupervisor {
   private func perform(_ effect: ProcessSupervision.Effect) {
     switch effect {
     case .start(let name):
-      startProcess(name)
+      attempt("start a cluster component", name, level: .error) { try start(name) }
       host.enqueue(.started(name, pid: processes[name]?.pid))
     case .inspect(let name, let pid):
-      withProcess(name, pid) { process throws(Errno) in
-        host.enqueue(.inspected(name, pid: pid, try ProcessSample(of: process)))
-      }
+      withProcess(name, pid) { host.enqueue(.inspected(name, pid: pid, try ProcessSample(of: $0))) }
     case .probe(let name, let pid):
-      withProcess(name, pid) { process throws(Errno) in
-        try system.signal(process, LivenessProbe.signal)
-      }
+      withProcess(name, pid) { try system.signal($0, LivenessProbe.signal) }
     case .kill(let name, let pid, let reason):
-      withProcess(name, pid) { process throws(Errno) in
+      withProcess(name, pid) { process in
         logger.warn(
           "liveness probe failed; restarting the process",
           ["process": name, "pid": pid, "reason": reason.rawValue])
@@ -354,76 +302,57 @@ final class ClusterSupervisor {
   }
 
   /// Runs `body` unless the process has exited.
-  private func withProcess(
-    _ name: String, _ pid: Int32, _ body: (ProcessStatus) throws(Errno) -> Void
-  ) {
-    do throws(Errno) {
-      if let process = try system.process(name), process.pid == pid { try body(process) }
-    } catch {
-      guard error != .notFound, error != .noProcess else { return }
-      logger.warn("failed to check the liveness of a process", ["process": name, "error": error])
+  private func withProcess(_ name: String, _ pid: Int32, _ body: (ProcessStatus) throws -> Void) {
+    attempt("check the liveness of a process", name) {
+      guard let process = try system.process(name), process.pid == pid else { return }
+      do { try body(process) } catch {
+        guard [.notFound, .noProcess].contains(error as? Errno) else { throw error }
+      }
     }
   }
 
   // MARK: - Starting
 
   /// Adopts the process in the PID file, if it is running.
-  private func adoptProcess(_ name: String) {
-    guard let identity = ProcessIdentity.readPIDFile(directory.pidFile(of: name)) else { return }
+  private func adopt(_ name: String) throws(Errno) {
+    guard let process = try system.process(name).map(system.identity) else { return }
     do throws(Errno) {
-      guard try identity.isAlive(boot: bootID) else { return }
-      let watcher = try ProcessWatcher(pid: identity.pid, loop: loop) { [weak self] in
-        self?.logger.warn("adopted process exited", ["process": name])
-        self?.handleExit(name, pid: identity.pid)
+      let watcher = try ProcessWatcher(pid: process.pid, loop: loop) { [self] in
+        logger.warn("adopted process exited", ["process": name])
+        handleExit(name, pid: process.pid)
       }
       // The process may have exited since the check, and another one may have its PID.
-      guard try identity.isAlive(boot: bootID) else { return watcher.cancel() }
-      processes[name]?.pid = identity.pid
+      guard try process.isAlive(boot: system.bootID) else { return watcher.cancel() }
+      processes[name]?.pid = process.pid
       processes[name]?.watcher = watcher
-      logger.info("process adopted", ["process": name, "pid": identity.pid])
+      logger.info("process adopted", ["process": name, "pid": process.pid])
       try logs.resumePausedWriters(name)
     } catch {
-      if error != .noProcess {
-        logger.error(
-          "failed to resume monitoring a running cluster component",
-          ["process": name, "error": error])
-      }
+      if error != .noProcess { throw error }
     }
   }
 
-  private func startProcess(_ name: String) {
+  private func start(_ name: String) throws {
     guard let row = processes[name]?.row else { return }
-    processes[name]?.watcher?.cancel()
-    processes[name] = SupervisedProcess(row: row)
-    do throws(Errno) {
-      let log = try logs.open(name)
-      var specification = ProcessSpecification(row.arguments[0], Array(row.arguments.dropFirst()))
-      specification.descriptors = [nil, log.rawValue, log.rawValue]
-      specification.directory = "/"
-      specification.newSession = true
-      specification.environment = Self.environment
-      if Files.exists(directory.proxyEnvironmentFile) {
-        specification.environment =
-          Self.environment.filter { !ProxyVariables.isProxyVariable($0) }
-          + ProxyVariables.decode(try Files.read(directory.proxyEnvironmentFile))
-      }
-      if let old = ProcessIdentity.readPIDFile(directory.predecessorPIDFile(of: name)),
-        try old.isAlive(boot: bootID)
-      {
-        specification.environment?.append("KEELSON_TAKE_OVER=\(old.pid)")
-      }
-      let gated = try PausedChildProcess(specification)
-      let pid = gated.pid
-      guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
-      let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: bootID)
-      // Write the PID file before the process runs, so that a later supervisor finds the process
-      // and does not start a duplicate.
-      try writePIDFile(identity, of: name)
-      processes[name]?.pid = try gated.resume().pid
-      logger.info("process started", ["process": name, "pid": pid])
-    } catch {
-      logger.error("failed to start a cluster component", ["process": name, "error": error])
+    processes.updateValue(SupervisedProcess(row: row), forKey: name)?.watcher?.cancel()
+    let log = try logs.open(name)
+    var environment = Self.environment
+    if Files.exists(directory.proxyEnvironmentFile) {
+      environment.removeAll(where: ProxyVariables.isProxyVariable)
+      environment += ProxyVariables.decode(try Files.read(directory.proxyEnvironmentFile))
     }
+    if let old = try system.processBeingReplaced(of: name) {
+      environment.append("KEELSON_TAKE_OVER=\(old.pid)")
+    }
+    var specification = ProcessSpecification(daemon: row.arguments, output: log.rawValue)
+    specification.environment = environment
+    let child = try PausedChildProcess(specification)
+    // Write the PID file before the process runs, so that a later supervisor finds the process and
+    // does not start a duplicate.
+    try writePIDFile(ProcessIdentity(ofChild: child.pid, boot: system.bootID), of: name)
+    let pid = try child.resume().pid
+    processes[name]?.pid = pid
+    logger.info("process started", ["process": name, "pid": pid])
   }
 
   /// On a full disk, it overwrites the old file, which needs neither a block nor an inode. Without
@@ -433,7 +362,7 @@ final class ClusterSupervisor {
     do throws(Errno) { try Files.replace(path, with: identity.line) } catch {
       guard error == .noSpace || error == .quotaExceeded else { throw error }
       if !Files.exists(path) { try Files.removeTree(directory.reserveFile) }
-      let file = try Files.open(path, [.write, .create], mode: 0o600)
+      let file = try Files.open(path, [.write, .create])
       try file.write(identity.line, at: 0)
       try file.truncate(to: UInt64(identity.line.count))
     }

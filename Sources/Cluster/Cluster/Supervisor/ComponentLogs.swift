@@ -13,37 +13,38 @@ struct ComponentLogs {
 
   /// The size at which `NAME.log` is rotated to `NAME.log.1`.
   private static let bytesMax: UInt64 = 10 << 20
-  /// How long to wait for a process to pause. A thread that is blocked on disk I/O pauses late. The
-  /// limit is well below the store's election timeout.
-  private static let pauseTimeout = Duration.milliseconds(50)
 
   /// Opens the log for a process that is about to start.
-  func open(_ name: String) throws(Errno) -> FileDescriptor {
+  func open(_ name: String) throws -> FileDescriptor {
     let path = processes.directory.logFile(of: name)
     if try Self.isFull(path), try writers(of: name).isEmpty {
       try Files.rename(path, to: path + ".1")
     }
-    return try Files.open(path, [.write, .create, .append], mode: 0o600)
+    return try Files.open(path, [.write, .create, .append])
   }
 
   /// Rotates a full log. If its process does not pause in time, nothing changes.
-  func rotate(_ name: String) throws(Errno) {
+  func rotate(_ name: String) throws {
     let path = processes.directory.logFile(of: name)
     let temporaryPath = path + ".1.new"
     guard try Self.isFull(path) else { return }
     let log = try Files.open(path, [.read, .write])
-    let copy = try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600)
+    let copy = try Files.open(temporaryPath, [.write, .create, .truncate])
     defer { try? Files.remove(temporaryPath) }
     try Self.copyRemainder(of: log, to: copy)
     try copy.sync()
     // A process that was already stopped must stay stopped.
     let running = try writers(of: name).filter { $0.state != "T" }
-    try Files.open(pauseMarkerPath(name), [.write, .create], mode: 0o600).close()
+    try Files.open(pauseMarkerPath(name), [.write, .create]).close()
     defer {
       for process in running { try? processes.signal(process, .continue) }
       try? Files.remove(pauseMarkerPath(name))
     }
-    guard try pause(running) else { return }
+    for process in running { try processes.signal(process, .stop) }
+    // No job may run meanwhile, because it could prolong the pause.
+    let wait = SupervisorJobs.awaitPause(of: running.map(HostProcess.init))
+    guard try HostShell.runWithoutLoop(wait, in: processes.directory).remainingProcesses.isEmpty
+    else { return }
     try Self.copyRemainder(of: log, to: copy)
     try Files.rename(temporaryPath, to: path + ".1")
     try log.truncate(to: 0)
@@ -64,24 +65,8 @@ struct ComponentLogs {
     [try processes.process(name), try processes.processBeingReplaced(of: name)].compactMap(\.self)
   }
 
-  /// Stops the processes. Returns whether all their threads stopped in time.
-  private func pause(_ running: [ProcessStatus]) throws(Errno) -> Bool {
-    for process in running { try processes.signal(process, .stop) }
-    let deadline = Machine.now() + Self.pauseTimeout
-    var timer = try Epoll()
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    for process in running {
-      while try process.threadStates().contains(where: { !"TtZX".contains($0) }) {
-        guard Machine.now() < deadline else { return false }
-        try timer.wait(milliseconds: 1, into: &events)
-      }
-    }
-    return true
-  }
-
-  private static func isFull(_ path: String) throws(Errno) -> Bool {
-    guard Files.exists(path) else { return false }
-    return try Files.status(path).size > bytesMax
+  private static func isFull(_ path: String) throws -> Bool {
+    try Files.exists(path) && Files.status(path).size > bytesMax
   }
 
   private static func copyRemainder(

@@ -6,28 +6,21 @@ import Linux
 /// The number of recent crashes of a process. The cluster supervisor records it, so that the health
 /// checks can detect a crash loop while the process happens to be running.
 struct CrashCount {
-  private let process: String
-  private let directory: ClusterDirectory
+  private let path: String
 
   /// The count is reset after this time without a crash. It exceeds the longest restart delay.
   private static let resetSeconds: Int64 = 60
 
   init(of process: String, in directory: ClusterDirectory) {
-    self.process = process
-    self.directory = directory
+    path = directory.crashCountFile(of: process)
   }
 
-  private var path: String { "\(directory.run)/\(process).crashes" }
   private var now: Int64 { Machine.now().nanoseconds / 1_000_000_000 }
 
-  /// Counts an exit as a crash, unless it was successful or requested.
-  func record(_ exit: ProcessExit) {
-    guard exit.shellCode != 0, !Files.exists(directory.restartMarker(of: process)) else { return }
+  func increment() {
     // A failure, such as a full disk, must not prevent the restart.
     try? Files.replace(path, with: Bytes("\(value + 1) \(now)"))
   }
-
-  func remove() throws(Errno) { try Files.removeTree(path) }
 
   var value: Int64 {
     let numbers = ((try? Files.read(path).text) ?? "").split(byte: " ").compactMap { UInt32($0) }

@@ -5,10 +5,9 @@ import Linux
 
 extension ProcessSample {
   init(of process: ProcessStatus) throws(Errno) {
-    let lines = try Files.read("/proc/\(process.pid)/status").text.split(byte: "\n")
+    let status = try Files.read("/proc/\(process.pid)/status")
     func hasProbeSignal(in field: String) -> Bool {
-      let mask = lines.lazy.compactMap { $0.removingPrefix(field + ":\t") }.first
-      let bits = mask.flatMap { UInt64($0, radix: 16) } ?? 0
+      let bits = status.value(after: field + ":\t").flatMap { UInt64($0, radix: 16) } ?? 0
       return bits >> UInt64(LivenessProbe.signal.number - 1) & 1 == 1
     }
     var probe: LivenessProbeState = hasProbeSignal(in: "ShdPnd") ? .pending : .idle
@@ -29,5 +28,12 @@ extension ProcessStatus {
       let line = try? Files.read("/proc/\(pid)/task/\(thread)/stat").text
       return line.flatMap(ProcessStatus.parse)?.state
     }
+  }
+}
+
+extension Bytes {
+  /// Returns the rest of the first line that starts with `prefix`.
+  func value(after prefix: String) -> String? {
+    text.split(byte: "\n").compactMap { $0.removingPrefix(prefix) }.first.map { String($0) }
   }
 }

@@ -3,8 +3,6 @@ import ClusterCore
 public import CommandKit
 import EventLoop
 import Linux
-import NodeAgent
-import NodeAgentCore
 
 extension Command {
   /// An internal command that `keelson up` starts in the background.
@@ -17,20 +15,12 @@ extension Command {
     return flags
   } runWithValues: { values in
     do {
-      let loop = try EventLoop()
-      let directory = try ClusterDirectory(clusterPath(values))
-      try ClusterSupervisor(
-        directory: directory, lastSync: CompletedCertificateSync(values), loop: loop,
-        logger: Logger("supervise")
-      ).run()
+      try ClusterSupervisor(directory: ClusterDirectory(clusterPath(values)), loop: EventLoop())
+        .run(lastSync: CompletedCertificateSync(values))
       return 0
-    } catch let failure as ClusterSupervisor.Failure {
-      printError("supervise: \(failure.message)")
-      if case .locked = failure { return 75 }
-      return 1
     } catch {
       printError("supervise: \(error)")
-      return 1
+      return error is SupervisorJobs.AlreadyRunning ? 75 : 1
     }
   }
 
@@ -47,8 +37,7 @@ extension Command {
       return 2
     }
     do throws(Errno) {
-      guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
-      try Files.replace(arguments[0], with: identity.line)
+      try Files.replace(arguments[0], with: ownPIDFileLine())
       throw Process.exec(Array(arguments.dropFirst()))
     } catch {
       printError("cannot run \(arguments[1]): \(error)")

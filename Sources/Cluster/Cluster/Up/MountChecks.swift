@@ -25,3 +25,18 @@ enum MountChecks {
     return names.isEmpty ? "/" : names.joined()
   }
 }
+
+extension ClusterDirectory {
+  /// Throws if the directory once had a cluster but no longer has one, so that a service manager
+  /// creates a cluster only on a host that never had one. The service then waits, like a
+  /// kubelet.
+  func requireClusterAtBoot() throws {
+    guard !Files.exists(clusterFile) else { return }
+    try MountChecks.requireMounted(path, for: "create a cluster in")
+    guard Files.exists(clusterCreatedMarker) else { return }
+    throw CommandError(
+      "\(path) no longer contains this host's cluster, and the service does not create a new one",
+      advice: "mount the disk that has the directory, or run 'keelson join', 'keelson restore', "
+        + "'keelson init' or 'keelson up'")
+  }
+}

@@ -26,7 +26,6 @@ enum SystemdUnitCgroup {
 
   /// Returns nil without cgroup v2.
   private static func cgroupPath(of process: String) -> String? {
-    (try? Files.read("/proc/\(process)/cgroup").text)?.split(byte: "\n")
-      .compactMap { $0.removingPrefix("0::") }.first.map { String($0) }
+    try? Files.read("/proc/\(process)/cgroup").value(after: "0::")
   }
 }

@@ -2,6 +2,33 @@
 public enum SupervisorJobs {
   private static let repairInterval = Duration.seconds(10)
 
+  public struct AlreadyRunning: Error, CustomStringConvertible {
+    public let description = "another cluster supervisor is already running in this directory"
+
+    public init() {}
+  }
+
+  /// Takes the supervisor's lock, which commands briefly share to check for a supervisor.
+  public static var acquireLock: HostStep {
+    HostStep.process(.lockSupervisor).repeating(within: .seconds(10), every: .milliseconds(5)) {
+      $0.isSupervised ? nil : ""
+    } orElse: { _ in
+      throw AlreadyRunning()
+    }
+  }
+
+  /// Waits for processes that have received SIGSTOP, and leaves the late ones in
+  /// `remainingProcesses`. A thread that is blocked on disk I/O pauses late. The timeout is well
+  /// below the store's election timeout.
+  public static func awaitPause(of processes: [HostProcess]) -> HostStep {
+    HostStep.process(.readUnpaused(processes))
+      .repeating(within: .milliseconds(50), every: .milliseconds(1)) {
+        $0.remainingProcesses.isEmpty ? nil : ""
+      } orElse: { _ in
+        []
+      }
+  }
+
   /// `lastSync` is the certificate check of the command that started the supervisor, if any.
   public static func all(lastSync: CompletedCertificateSync?) -> [HostJob] {
     func repair(_ name: String, _ step: HostStep, on triggers: Set<HostTrigger> = []) -> HostJob {

@@ -9,12 +9,17 @@ public enum ProcessEffect: Sendable {
   case readPredecessors([String])
   /// Sets `remainingProcesses` to the pod supervisors of these nodes.
   case readPods([String])
+  /// Sets `remainingProcesses` to those of the processes that have a thread that is not stopped.
+  case readUnpaused([HostProcess])
   /// Throws if the sockets of the process cannot be passed to another one.
   case checkHandover(HostProcess)
   case signal(HostProcess, Signal)
   /// Sends SIGTERM, and SIGKILL after the grace period. Sets `killedCount`.
   case terminate([HostProcess], grace: Duration)
   case startSupervisor(arguments: [String])
+  /// Makes this process the supervisor, and sets `isSupervised`. While a command shares the lock,
+  /// this process only shares it too. Throws if another supervisor has it.
+  case lockSupervisor
   /// Throws if the supervisor that this task started has exited.
   case checkSupervisor
   /// Starts `keelson down`, which also stops the calling process.

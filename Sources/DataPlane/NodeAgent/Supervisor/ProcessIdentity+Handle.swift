@@ -1,10 +1,10 @@
 import Base
-import Linux
-import NodeAgentCore
+public import Linux
+public import NodeAgentCore
 
 extension ProcessIdentity {
   /// Identifies a child process, whose PID is not reused until it is reaped.
-  init(ofChild pid: Int32, boot: String) throws(Errno) {
+  public init(ofChild pid: Int32, boot: String) throws(Errno) {
     guard let status = try ProcessStatus.read(pid: pid) else { throw .noProcess }
     self.init(pid: pid, startTicks: status.startTicks, boot: boot)
   }
@@ -25,13 +25,13 @@ extension ProcessIdentity {
   }
 
   /// It is not an error if the process has exited.
-  func signal(_ signal: Signal, boot: String) throws(Errno) {
+  public func signal(_ signal: Signal, boot: String) throws(Errno) {
     guard let handle = try openProcessDescriptor(boot: boot) else { return }
     try ignoringErrno(.noProcess) { () throws(Errno) in try handle.signal(signal) }
   }
 
   /// Blocks until the process exits. Returns false if it is still running after `timeout`.
-  func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
+  public func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
     guard let handle = try openProcessDescriptor(boot: boot) else { return true }
     let milliseconds = Int32(clamping: timeout.milliseconds)
     return try Epoll.wait(for: .readable, on: handle.rawValue, milliseconds: milliseconds) != nil

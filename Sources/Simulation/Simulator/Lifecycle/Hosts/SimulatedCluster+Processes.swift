@@ -132,7 +132,7 @@ extension SimulatedCluster {
       hosts[host].disk.set(directory.previousTableFile, to: table.encoded)
       hosts[host].disk.set(directory.successorFile, to: successor)
     case .readPredecessors, .readPods, .checkHandover, .checkSupervisor, .readBuild, .checkVersions,
-      .checkCapabilities, .checkPrivileges,
+      .checkCapabilities, .checkPrivileges, .lockSupervisor, .readUnpaused,
       .findSidecars, .releaseNodes, .requestPodShutdown, .readPodShutdown, .cancelPodShutdown:
       break
     }
