@@ -283,7 +283,7 @@ let table = [
     [
       "Base", "JSON", "EtcdAPI", "Objects", "NetworkModel", "KubeClientCore", "ReconcilerKit",
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ImageStoreCore",
-      "NodeNetworkCore", "NodeAgentCore", "AddOnBundles",
+      "NodeNetworkCore", "NodeAgentCore", "AddOnBundles", "HTTP",
     ]),
   Row(
     "Daemons", "Cluster", .shell,

@@ -18,8 +18,10 @@ import Testing
       HostBackupStatus(host: "c1", interval: nil, since: WallTime(milliseconds: 0)))
     let missing = [("/", "/a/b"), ("/a", "/a/b"), ("/", "/a/b"), ("/a", "/a/b"), ("/", "/c")].map {
       schedule = BackupSchedule(schedule.json) ?? schedule
-      return schedule.observeMountPoint($0, of: $1)
+      do { try schedule.requireSameMount($0, of: $1) } catch { return error.messageWithoutAdvice }
+      return ""
     }
-    #expect(missing == [nil, nil, "/a", nil, nil])
+    let message = "cannot use the backup directory /a/b: /a is no longer mounted"
+    #expect(missing == ["", "", message, "", ""])
   }
 }

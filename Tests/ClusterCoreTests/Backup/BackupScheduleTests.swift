@@ -116,6 +116,16 @@ private func time(minutes: Int64) -> WallTime {
     series.fileName(at: time(minutes: minutes), .archive)
   }
 
+  @Test func `backups in quick succession get later names, even after the first has expired`() {
+    let now = time(minutes: 0)
+    var names = [name(5)]
+    for _ in 0..<3 { names.append(series.newName(among: names.suffix(1), at: now, .archive)) }
+    let seconds = names.compactMap(series.creationTime).map {
+      ($0.milliseconds - now.milliseconds) / 1000
+    }
+    #expect(seconds == [300, 0, 1, 2])
+  }
+
   @Test func `retention deletes only the oldest files of its own series`() {
     #expect(name(0) == "scheduled-c1-0a1b2c3d-20260131T120000Z.tar")
     let encrypted = series.fileName(at: time(minutes: -1), .encryptedArchive)

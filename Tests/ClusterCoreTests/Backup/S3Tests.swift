@@ -1,6 +1,7 @@
 import Base
 import ClusterCore
 import Cryptography
+import HTTP
 import Testing
 
 @Suite struct `S3 requests and responses` {
@@ -13,7 +14,7 @@ import Testing
     let now = WallTime(milliseconds: 1_769_860_800_000)
     return request.signedFields(host: "127.0.0.1:9000", access: access, now: now) {
       Digest.hash($0, .sha256)
-    }.first { $0.name == "authorization" }?.value
+    }["authorization"]?.text
   }
 
   /// The expected values are from `S3SigV4Auth` of botocore 1.45.10.

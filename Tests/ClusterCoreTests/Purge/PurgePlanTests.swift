@@ -16,7 +16,10 @@ private let samples: [ClusterLayout.Kind: [String]] = [
   ],
   .volume: ["nodes/n1/volumes/pvc-1", "nodes/old/volumes/.deleted/pvc-3"],
   .addOnData: ["addons/monitoring/data/wal"],
-  .backup: ["backups/scheduled-c1-0a1b2c3d-20260131T120000Z.tar.enc"],
+  .backup: [
+    "backups/scheduled-c1-0a1b2c3d-20260131T120000Z.tar.enc",
+    "backups/pre-upgrade-c1-0a1b2c3d-20260131T120000Z.db.00ff00ff.partial",
+  ],
   .backupKey: ClusterLayout.backupKeys,
   .foreign: [
     "index.html", "images/cat.jpg", "logs/access.log", "run/nginx.pid", "pki/server.key",

@@ -15,7 +15,8 @@ import Testing
   func startWriter(snapshot: Bytes = "data", passphrase: BackupPassphrase? = nil) throws
     -> BackupWriter
   {
-    let writer = try BackupWriter(path: path, manifest: .sample, passphrase: passphrase, steps: nil)
+    let file = try PartialFile(for: path, keepsReserve: false)
+    let writer = BackupWriter(to: file, manifest: .sample, passphrase: passphrase, steps: nil)
     try writer.beginEntry("store/snapshot.db")
     try writer.write(snapshot)
     try writer.beginEntry("cluster/cluster.json")

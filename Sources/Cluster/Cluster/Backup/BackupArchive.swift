@@ -1,19 +1,16 @@
 import Base
 import ClusterCore
 import CommandKit
-import Cryptography
 import JSON
-import Linux
 
 /// A backup archive whose checksums have been verified. It keeps the file open.
-final class BackupArchive {
+struct BackupArchive {
   struct Entry: Hashable, Sendable {
     let path: String
     var sizeBytes: UInt64 = 0
   }
 
   var name: String
-  let sizeBytes: UInt64
   let manifest: BackupManifest
   let entries: [Entry]
   /// The files of the cluster directory, by relative path.
@@ -22,14 +19,14 @@ final class BackupArchive {
   let volumeIndex: VolumeIndex?
   /// The reasons why the backup lacks the cluster history or the data of an add-on.
   let omittedHostData: [String]
-  private let reader: BackupReader
+  private let source: UnverifiedBackupFile
+  private let steps: StepPrinter?
 
-  private static let clusterFilesBytesMax = 64 << 20
+  private static let memoryBytesMax = 64 << 20
 
-  var isEncrypted: Bool { reader.makeKey != nil }
-  var snapshotBytes: UInt64 {
-    entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
-  }
+  var sizeBytes: UInt64 { source.sizeBytes }
+  var isEncrypted: Bool { source.passphrase != nil }
+  var snapshotBytes: UInt64 { sizeBytes(below: BackupFormat.snapshotPath) }
 
   var omittedVolumes: OmittedVolumes? {
     OmittedVolumes(
@@ -37,118 +34,60 @@ final class BackupArchive {
   }
 
   /// Reads and verifies the whole file. Prints the progress to `steps` unless that is nil.
-  convenience init(
-    path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: StepPrinter?
-  )
-    throws
-  {
-    var keys: [BackupKeyParameters: PassphraseCipher] = [:]
-    let makeKey = passphrase.map { passphrase in
-      { (parameters: BackupKeyParameters) in
-        let key = keys[parameters] ?? PassphraseCipher(passphrase, parameters)
-        keys[parameters] = key
-        return key
-      }
-    }
-    try self.init(path: path, name: name ?? path, makeKey: makeKey, steps: steps)
-  }
-
-  init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?,
-    steps: StepPrinter?
-  ) throws {
-    let reader = try BackupReader(path: path, name: name, makeKey: makeKey, steps: steps)
+  init(_ source: UnverifiedBackupFile, steps: StepPrinter?) throws {
     var entries: [Entry] = []
     var files: [String: Bytes] = [:]
     var index: VolumeIndex?
     var omitted: [String] = []
     var (entry, contents) = (Entry(path: ""), ByteBuffer())
-    var remainingBytes = Self.clusterFilesBytesMax
-    manifest = try reader.readArchive(step: "verifying") { event in
-      let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
+    var remainingBytes = Self.memoryBytesMax
+    manifest = try source.read(step: "verifying", steps: steps) { event in
+      let clusterFile = entry.path.removingPrefix(BackupFormat.clusterPrefix)
       let isIndex = entry.path == VolumeBackup.indexPath
       let isOmissions = entry.path == HostDataDirectory.omissionsPath
       switch event {
       case .begin(let path): entry = Entry(path: path)
       case .contents(let bytes):
         entry.sizeBytes += UInt64(bytes.count)
-        guard isClusterFile || isIndex || isOmissions else { return }
+        guard clusterFile != nil || isIndex || isOmissions else { return }
         remainingBytes -= bytes.count
-        guard remainingBytes >= 0 else {
-          throw BackupArchiveError.damaged("\(entry.path) is too large")
-        }
+        if remainingBytes < 0 { throw BackupArchiveError.damaged("\(entry.path) is too large") }
         contents.write(bytes)
       case .end:
         entries.append(entry)
+        if let clusterFile { files[clusterFile] = contents.take() }
         if isIndex { index = VolumeIndex(try? JSONValue(parsing: contents.take())) }
         if isOmissions { omitted = contents.take().text.split(byte: "\n").map(String.init) }
-        guard isClusterFile else { return }
-        files[String(entry.path.dropFirst(BackupFormat.clusterPrefix.count))] = contents.take()
       }
     }
-    (self.name, self.reader, self.entries, omittedHostData) = (name, reader, entries, omitted)
-    (sizeBytes, clusterFiles, volumeIndex) = (reader.sizeBytes, files, index)
+    (name, self.source, self.steps) = (source.name, source, steps)
+    (self.entries, clusterFiles, volumeIndex, omittedHostData) = (entries, files, index, omitted)
+  }
+
+  init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: StepPrinter?) throws
+  {
+    try self.init(
+      UnverifiedBackupFile(path: path, name: name, passphrase: passphrase), steps: steps)
   }
 
   /// Reads the file again, and passes on the entries whose paths start with `prefix`. Throws at
   /// the end if the file has changed, so the caller must not commit anything before it returns.
   func readEntries(prefix: String, _ body: (BackupDecoder.Event) throws -> Void) throws {
     var isSelected = false
-    let rereadManifest = try reader.readArchive(step: "extracting") { event in
+    let reread = try source.read(step: "extracting", steps: steps) { event in
       if case .begin(let path) = event { isSelected = path.hasPrefix(bytes: prefix) }
       if isSelected { try body(event) }
     }
-    guard rereadManifest == manifest else {
-      throw CommandError("\(name) changed while it was being read")
-    }
-  }
-}
-
-/// Passes an open file through a `BackupDecoder`.
-private final class BackupReader {
-  let sizeBytes: UInt64
-  let makeKey: ((BackupKeyParameters) -> PassphraseCipher)?
-  private let name: String
-  private let file: FileDescriptor
-  private let steps: StepPrinter?
-
-  init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?,
-    steps: StepPrinter?
-  ) throws {
-    do throws(Errno) {
-      file = try Files.open(path, [.read, .nonblocking])
-      sizeBytes = try file.status().size
-    } catch {
-      throw CommandError("cannot read the backup \(name): \(error)")
-    }
-    (self.name, self.makeKey, self.steps) = (name, makeKey, steps)
+    guard reread == manifest else { throw CommandError("\(name) changed while it was being read") }
   }
 
-  func readArchive(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws
-    -> BackupManifest
-  {
-    var decoder = BackupDecoder(makeCipher: makeKey.map { make in { make($0) } }) {
-      Digest(.sha256)
-    }
-    var progress = BackupProgress(step, steps: steps, totalBytes: sizeBytes)
-    var offset: UInt64 = 0
-    do {
-      while true {
-        var events: [BackupDecoder.Event] = []
-        let chunk = try CommandError.withContext("cannot read the backup \(name)") {
-          try file.read(1 << 20, at: offset)
-        }
-        let manifest = chunk.isEmpty ? try decoder.finish(into: &events) : nil
-        try decoder.receive(chunk, into: &events)
-        try events.forEach(body)
-        if let manifest { return manifest }
-        offset += UInt64(chunk.count)
-        progress.addProcessedBytes(chunk.count)
-      }
-    } catch let error as BackupArchiveError {
-      throw CommandError("cannot read the backup \(name): \(error)", advice: error.advice)
-    }
+  /// Returns the total size of the entries whose paths start with `prefix`.
+  func sizeBytes(below prefix: String) -> UInt64 {
+    entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes }
   }
 
+  /// The files that the flags of `plan` name, and that this backup lacks.
+  func missingFlagFiles(of plan: ClusterPlan) -> [FlagReferencedFile] {
+    FlagReferencedFile.all(of: plan).filter { clusterFiles[$0.entry] == nil }
+  }
 }

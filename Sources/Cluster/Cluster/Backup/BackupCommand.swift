@@ -29,9 +29,8 @@ extension Command {
       guard let path = values.operands.first else {
         throw InvalidFlagError("--verify: expected a file")
       }
-      printOutput(
-        try UnverifiedBackupFile.open(path, values: values, steps: steps).verify(steps: steps)
-          .summary)
+      let file = try await UnverifiedBackupFile.open(path, values: values, steps: steps, loop: loop)
+      printOutput(try file.verify(steps: steps).summary)
       return 0
     }
     let directory = try ClusterDirectory(clusterPath(values))
@@ -39,8 +38,7 @@ extension Command {
     var backup = ClusterBackup(
       plan: try ClusterPlan.readExisting(in: directory), directory: directory, loop: loop,
       passphrase: try values.backupPassphrase(), overwrites: values.boolean("overwrite"),
-      steps: steps)
-    backup.keepsReserve = volumes
+      steps: steps, keepsReserve: volumes)
     if backup.passphrase == nil, !isPlaintext {
       try backup.plan.requireCAKeys()
       let key = try await BackupKey(backup.access)
@@ -51,33 +49,31 @@ extension Command {
     defer { stopped?.stopAndRemoveFiles() }
     backup.endpoints = stopped?.endpoints
     let archive: BackupArchive
-    if let s3 = try S3Backup(values.operands.first, values: values) {
+    if let s3 = try S3Backup(values.operands.first, values: values, steps: steps, loop: loop) {
       archive = try await s3.write(backup, includingVolumes: volumes)
     } else {
-      let path = try backupPath(values.operands.first, isEncrypted: !isPlaintext)
+      let path = try backupPath(values.operands.first ?? ".", defaultName: backup.defaultName)
       archive = try await backup.write(to: path, includingVolumes: volumes)
     }
     steps.printHeading(archive.summary)
-    archive.omittedVolumes?.warn(about: "the backup")
-    for reason in archive.omittedHostData {
-      printError("Warning: the backup does not contain \(reason)")
-    }
+    let isComplete = reportOmissions(volumes: archive.omittedVolumes, data: archive.omittedHostData)
     if stopped == nil { await backup.recordManualBackup(archive) }
-    return archive.omittedVolumes == nil && archive.omittedHostData.isEmpty ? 0 : 1
+    return isComplete ? 0 : 1
+  }
+
+  /// Prints what a new backup lacks, and returns whether it is complete.
+  static func reportOmissions(volumes: OmittedVolumes?, data: [String]) -> Bool {
+    volumes?.warn(about: "the backup")
+    for reason in data { printError("Warning: the backup does not contain \(reason)") }
+    return volumes == nil && data.isEmpty
   }
 }
 
-/// Returns the absolute path of the backup file. If the operand is a directory or is omitted, a
-/// timestamped file name is appended.
-private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String {
-  guard operand != "-" else {
-    throw InvalidFlagError("a backup cannot be written to standard output")
-  }
-  let path = operand ?? "."
+/// Returns the absolute path of the backup file, which has the default name in a directory.
+private func backupPath(_ path: String, defaultName: String) throws -> String {
+  if path == "-" { throw InvalidFlagError("a backup cannot be written to standard output") }
   switch (try? Files.status(path))?.kind {
-  case .directory:
-    let time = Machine.wallTime().basicFormat
-    return try resolvedDirectory(path) + "/keelson-\(time).tar" + (isEncrypted ? ".enc" : "")
+  case .directory: return try resolvedDirectory(path) + "/" + defaultName
   case nil, .file: return try absolutePath(path)
   default: throw CommandError("cannot create the backup \(path): it is not a regular file")
   }
@@ -85,14 +81,10 @@ private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String 
 
 extension BackupArchive {
   var summary: String {
-    func formattedSize(_ prefix: String) -> String {
-      formatMebibytes(
-        entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
-    }
     let volumeBytes = entries.filter { !$0.path.hasPrefix(bytes: HostDataDirectory.prefix) }
       .filter { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }.map(\.sizeBytes)
     let volumes = volumeBytes.isEmpty ? "not included" : formatMebibytes(volumeBytes.reduce(0, +))
-    let data = hostData.map { "\($0) (\(formattedSize($0.entryPrefix)))" }.joined(separator: ", ")
+    let data = hostData.map { "\($0) (\(formatMebibytes(sizeBytes(below: $0.entryPrefix))))" }
     let omitted = omittedVolumes.map { "; incomplete, without \($0.text)" } ?? ""
     let plan = try? ClusterPlan(decoding: clusterFiles["cluster.json"] ?? Bytes())
     let storeKey =
@@ -103,10 +95,10 @@ extension BackupArchive {
     return """
       Backup:     \(name) (\(formatMebibytes(sizeBytes)), verified)
       Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
-      Store:      revision \(manifest.revision), \(formattedSize(BackupFormat.snapshotPath))\(storeKey)
+      Store:      revision \(manifest.revision), \(formatMebibytes(snapshotBytes))\(storeKey)
       Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)
       Volumes:    \(volumes)\(omitted)
-      Other data: \(data.isEmpty ? "none" : data)
+      Other data: \(data.isEmpty ? "none" : data.joined(separator: ", "))
       Encrypted:  \(protection)
       """
   }

@@ -45,11 +45,12 @@ struct BackupPassphrase: Sendable {
     }
   }
 
-  /// Returns the parameters for a new archive. A random key cannot be guessed, so deriving from it
-  /// need not be slow.
-  func makeKeyParameters() -> BackupKeyParameters {
+  /// Returns the cipher for a new archive. A random key cannot be guessed, so deriving from it need
+  /// not be slow.
+  func makeCipher() -> PassphraseCipher {
     let salt = SecureRandom.bytes(BackupKeyParameters.saltBytes)
-    return isRandomKey ? .init(salt: salt, iterations: 1) : .init(salt: salt)
+    return PassphraseCipher(
+      self, isRandomKey ? .init(salt: salt, iterations: 1) : .init(salt: salt))
   }
 
   /// The contents without a final line ending.
@@ -80,15 +81,12 @@ struct BackupPassphrase: Sendable {
     return ([secret] + variants.map { Bytes($0) }).filter { seen.insert($0).inserted }
   }
 
-  fileprivate func deriveKey(_ parameters: BackupKeyParameters) -> SymmetricKey {
-    SymmetricKey(passphrase: secret, salt: parameters.salt, iterations: parameters.iterations)
-  }
 }
 
 /// A cipher that uses the first variant of a passphrase that decrypts a message.
 final class PassphraseCipher: BackupCipher {
-  private let passphrase: BackupPassphrase
   let parameters: BackupKeyParameters
+  private let passphrase: BackupPassphrase
   private var key: SymmetricKey?
 
   init(_ passphrase: BackupPassphrase, _ parameters: BackupKeyParameters) {
@@ -96,20 +94,22 @@ final class PassphraseCipher: BackupCipher {
   }
 
   func seal(_ plain: Bytes, context: Bytes) -> Bytes {
-    let key = key ?? passphrase.deriveKey(parameters)
+    let key = key ?? deriveKey(passphrase.secret)
     self.key = key
     return key.seal(plain, context: context)
   }
 
   func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
-    if let key { return key.open(sealed, context: context) }
-    for secret in passphrase.candidates {
-      let candidate = BackupPassphrase(secret: secret).deriveKey(parameters)
-      guard let plain = candidate.open(sealed, context: context) else { continue }
-      key = candidate
-      return plain
-    }
-    return nil
+    key =
+      key
+      ?? passphrase.candidates.lazy.map(deriveKey).first {
+        $0.open(sealed, context: context) != nil
+      }
+    return key?.open(sealed, context: context)
+  }
+
+  private func deriveKey(_ secret: Bytes) -> SymmetricKey {
+    SymmetricKey(passphrase: secret, salt: parameters.salt, iterations: parameters.iterations)
   }
 }
 
@@ -119,9 +119,7 @@ extension ClusterDirectory {
     let path = privateKeyFile("store-encryption")
     guard Files.exists(path) else { return nil }
     guard let first = BackupPassphrase(contents: try Files.read(path)).storeKeys.first else {
-      throw CommandError(
-        "\(path) contains no valid key",
-        advice: "see 'keelson help encryption'")
+      throw CommandError("\(path) contains no valid key", advice: "see 'keelson help encryption'")
     }
     return first == "none" ? nil : Bytes(first)
   }
@@ -133,9 +131,9 @@ extension FlagValues {
   }
 
   func requestsPlaintextBackups() throws -> Bool {
-    guard boolean("plaintext"), nonEmptyText("passphrase-file") != nil else {
-      return boolean("plaintext")
+    if boolean("plaintext"), nonEmptyText("passphrase-file") != nil {
+      throw InvalidFlagError("--plaintext cannot be combined with --passphrase-file")
     }
-    throw InvalidFlagError("--plaintext cannot be combined with --passphrase-file")
+    return boolean("plaintext")
   }
 }

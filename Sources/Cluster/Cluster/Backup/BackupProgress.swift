@@ -6,9 +6,9 @@ import Linux
 /// Prints how many bytes a long operation has processed, every two seconds.
 struct BackupProgress {
   private let step: String
-  private let steps: StepPrinter?
+  let steps: StepPrinter?
   private let totalBytes: UInt64?
-  private var bytes: UInt64 = 0
+  private(set) var bytes: UInt64 = 0
   private var printed = Machine.now()
 
   init(_ step: String, steps: StepPrinter?, totalBytes: UInt64? = nil) {

@@ -13,6 +13,7 @@ extension HostShell {
     case .readInventory(let plan): state.inventory = try HostInventory(of: plan, in: directory)
     case .backUpBeforeUpgrade(let plan):
       try await PreUpgradeBackup(plan: plan, directory: directory, loop: loop, steps: steps).run()
+    case .sendToS3(let request): try s3?.sendOnce(request)
     case .copyStore(let plan, let old): try await copyStore(to: plan, from: old)
     case .confirm(let operation, let effect):
       if values?.boolean("yes") != true { try requireConfirmation(operation, which: effect) }

@@ -18,6 +18,7 @@ final class HostShell {
   /// The command's flags, for confirmations.
   var values: FlagValues?
   var restore: ClusterRestore?
+  var s3: S3Client?
   var supervisor: ClusterSupervisor?
   var updateElectionPeers: VirtualIPElector.PeerUpdate?
 

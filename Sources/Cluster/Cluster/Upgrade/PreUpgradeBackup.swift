@@ -1,10 +1,7 @@
 import Base
 import ClusterCore
 import CommandKit
-import EtcdAPI
 import EventLoop
-import Linux
-import StoreClient
 
 /// The backup that is taken before a new version starts, whether or not the host is running. The
 /// caller must hold the lock of `up`.
@@ -34,19 +31,21 @@ struct PreUpgradeBackup {
       if !plan.hasCAKeys { (settings.isPlaintext, settings.directory) = (true, nil) }
       let host = try await HostBackupSettings(settings, access: access)
       try await host.requireEncryptionIfStoreEncrypted(access)
-      let target = try BackupDirectory(
-        host.settings.directory ?? directory.backups, series: plan.backupSeries(.preUpgrade))
-      let path = try await target.unusedPath(
-        plan.hasCAKeys ? host.format : .storeSnapshot, loop: loop)
       backup.passphrase = host.passphrase
+      let series = plan.backupSeries(.preUpgrade)
+      let target = try BackupDirectory(host.settings.directory ?? directory.backups, series: series)
+      let name = try target.newName(plan.hasCAKeys ? backup.format : .storeSnapshot)
+      let path = "\(target.path)/\(name)"
       if plan.hasCAKeys {
         _ = try await backup.write(to: path)
       } else {
-        try await writeSnapshot(to: path, from: access)
+        // A host without the control plane role lacks the keys that a complete backup needs.
+        let file = try PartialFile(for: path, keepsReserve: true)
+        try await access.withStore { try await $0.readSnapshot(to: file.write) }
+        try file.finish(overwrites: false) { _ in }
       }
       try target.prune {
-        target.series.expiredBackups(
-          among: $0, newest: BackupDirectory.fileName(of: path), retention: settings.retention)
+        series.expiredBackups(among: $0, newest: name, retention: settings.retention)
       }
       steps.printStep("backup", "saved in \(path)")
       // `keelson upgrade` has already described a running cluster.
@@ -62,25 +61,5 @@ struct PreUpgradeBackup {
         "the backup before the upgrade failed: \(error.messageWithoutAdvice)",
         advice: "nothing was upgraded; fix the error, or use --skip-backup")
     }
-  }
-
-  /// Writes only a store snapshot. A host without the control plane role lacks the keys that a
-  /// complete backup needs.
-  private func writeSnapshot(to path: String, from access: StoreClientFactory) async throws {
-    let (partial, parent) = (path + BackupWriter.partialSuffix, Files.directory(of: path))
-    try Files.removeOnTermination(partial)
-    let file = try Files.open(partial, [.write, .create, .exclusive])
-    // Ignore errors: either the file has already been renamed, or an earlier error is being
-    // reported.
-    defer { try? Files.remove(partial) }
-    try await access.withStore { store in
-      try await ClusterBackup.readSnapshot(from: store.client) { chunk in
-        try BackupDiskReserve.requireFreeSpace(writing: chunk.count, to: parent)
-        try file.write(chunk)
-      }
-    }
-    try file.sync()
-    try Files.rename(partial, to: path)
-    try Files.syncDirectory(parent)
   }
 }

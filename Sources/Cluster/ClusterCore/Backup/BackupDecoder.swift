@@ -12,15 +12,10 @@ public struct BackupDecoder {
     case end
   }
 
-  private enum State {
-    case magic
-    case header
-    case encrypted(BackupEncryption)
-    case plain
-  }
-
   private let makeCipher: ((BackupKeyParameters) -> any BackupCipher)?
-  private var state = State.magic
+  /// Whether enough bytes have arrived to show if the archive is encrypted.
+  private var hasStarted = false
+  private var encryption: BackupEncryption?
   private var buffer = ByteBuffer()
   private var entries: BackupEntryDecoder
 
@@ -37,26 +32,23 @@ public struct BackupDecoder {
     throws(BackupArchiveError)
   {
     var input = bytes
-    while !input.isEmpty {
-      switch state {
-      case .magic:
-        guard let magic = buffer.fill(to: BackupEncryption.magic.count, from: &input) else { break }
-        state = magic == BackupEncryption.magic ? .header : .plain
-        input = Bytes(joining: [magic, input])
-      case .header:
-        let size = BackupEncryption.headerBytes + BackupEncryption.overheadBytes
-        if let header = buffer.fill(to: size, from: &input) { try startDecryption(header: header) }
-      case .encrypted:
-        let size = BackupEncryption.chunkBytes + BackupEncryption.overheadBytes
-        if let message = buffer.fill(to: size, from: &input) {
-          try decryptChunk(message, orThrow: .damaged("an encrypted chunk was modified"), &events)
-        }
-      case .plain:
-        try entries.receive(input, into: &events)
-        // Otherwise, a plain archive could be substituted for an authenticated one.
-        if makeCipher != nil, entries.manifest != nil { throw .notEncrypted }
-        return
+    if !hasStarted {
+      guard let start = buffer.fill(to: BackupEncryption.startBytes, from: &input) else { return }
+      encryption = try BackupEncryption(start: start, makeCipher: makeCipher)
+      if encryption == nil { input = Bytes(joining: [start, input]) }
+      hasStarted = true
+    }
+    guard encryption != nil else {
+      try entries.receive(input, into: &events)
+      // Otherwise, a plain archive could be substituted for an authenticated one.
+      if makeCipher != nil, entries.manifest != nil { throw .notEncrypted }
+      return
+    }
+    while let message = buffer.fill(to: BackupEncryption.sealedChunkBytes, from: &input) {
+      guard let chunk = encryption?.open(message) else {
+        throw .damaged("an encrypted chunk was modified")
       }
+      try entries.receive(chunk, into: &events)
     }
   }
 
@@ -64,35 +56,15 @@ public struct BackupDecoder {
   public mutating func finish(into events: inout [Event]) throws(BackupArchiveError)
     -> BackupManifest
   {
-    switch state {
-    case .magic: throw .notAnArchive
-    case .header: throw .truncated
-    case .encrypted:
-      try decryptChunk(
-        buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
-    case .plain: break
+    let rest = buffer.take()
+    if !hasStarted { throw BackupFormat.isEncrypted(start: rest) ? .truncated : .notAnArchive }
+    if encryption != nil {
+      guard let chunk = encryption?.open(rest) else {
+        throw .damaged("its end is missing or was modified")
+      }
+      try entries.receive(chunk, into: &events)
     }
     return try entries.finish()
-  }
-
-  private mutating func startDecryption(header: Bytes) throws(BackupArchiveError) {
-    let parameters = try BackupEncryption.parameters(in: header)
-    guard let makeCipher else { throw .passphraseRequired }
-    var encryption = BackupEncryption(parameters, cipher: makeCipher(parameters))
-    guard encryption.open(header.dropFirst(BackupEncryption.headerBytes)) != nil else {
-      throw .wrongPassphrase
-    }
-    state = .encrypted(encryption)
-  }
-
-  private mutating func decryptChunk(
-    _ message: Bytes, orThrow failure: BackupArchiveError, _ events: inout [Event]
-  ) throws(BackupArchiveError) {
-    guard case .encrypted(var encryption) = state, let chunk = encryption.open(message) else {
-      throw failure
-    }
-    state = .encrypted(encryption)
-    try entries.receive(chunk, into: &events)
   }
 }
 

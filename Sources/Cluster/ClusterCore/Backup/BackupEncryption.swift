@@ -29,9 +29,12 @@ public struct BackupKeyParameters: Hashable, Sendable {
 /// shorter than 64 KiB, which detects truncation.
 struct BackupEncryption {
   static let magic: Bytes = "KEELBAK\n"
-  static let headerBytes = 16 + BackupKeyParameters.saltBytes
-  static let overheadBytes = 32
   static let chunkBytes = 64 << 10
+  static let sealedChunkBytes = chunkBytes + overheadBytes
+  /// The size of the header and the empty message.
+  static let startBytes = headerBytes + overheadBytes
+  private static let headerBytes = 16 + BackupKeyParameters.saltBytes
+  private static let overheadBytes = 32
   private static let version: UInt32 = 1
 
   let header: Bytes
@@ -47,15 +50,23 @@ struct BackupEncryption {
     (header, self.cipher) = (buffer.take(), cipher)
   }
 
-  static func parameters(in header: Bytes) throws(BackupArchiveError) -> BackupKeyParameters {
+  /// Reads the first `startBytes` of an archive. Returns nil if it is not encrypted.
+  init?(start: Bytes, makeCipher: ((BackupKeyParameters) -> any BackupCipher)?)
+    throws(BackupArchiveError)
+  {
     func readUInt32(at offset: Int) -> UInt32 {
-      header[offset..<offset + 4].array.reversed().reduce(0) { $0 << 8 | UInt32($1) }
+      start[offset..<offset + 4].array.reversed().reduce(0) { $0 << 8 | UInt32($1) }
     }
-    guard readUInt32(at: 8) == version else { throw .newerFormat }
-    guard (1...BackupKeyParameters.iterationsMax).contains(readUInt32(at: 12)) else {
+    guard start.hasPrefix(Self.magic) else { return nil }
+    guard readUInt32(at: 8) == Self.version else { throw .newerFormat }
+    let parameters = BackupKeyParameters(
+      salt: start[16..<Self.headerBytes], iterations: readUInt32(at: 12))
+    guard (1...BackupKeyParameters.iterationsMax).contains(parameters.iterations) else {
       throw .damaged("the encryption header is invalid")
     }
-    return BackupKeyParameters(salt: header[16..<headerBytes], iterations: readUInt32(at: 12))
+    guard let makeCipher else { throw .passphraseRequired }
+    self.init(parameters, cipher: makeCipher(parameters))
+    guard open(start.dropFirst(Self.headerBytes)) != nil else { throw .wrongPassphrase }
   }
 
   mutating func seal(_ chunk: Bytes) -> Bytes {

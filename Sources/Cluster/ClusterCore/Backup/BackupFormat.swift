@@ -33,10 +33,8 @@ public enum BackupFormat {
   /// Whether an entry between the manifest and the checksums may have this path.
   public static func isValid(path: String) -> Bool {
     let components = path.split(byte: "/", omittingEmptySubsequences: false)
-    let suffix = path.split(byte: ".").last ?? ""
-    let isPart =
-      suffix.hasPrefix(bytes: "part") && suffix.utf8.count >= 10
-      && suffix.utf8.dropFirst(4).allSatisfy { (0x30...0x39).contains($0) }
+    let number = path.split(byte: ".").last?.removingPrefix("part") ?? ""
+    let isPart = number.utf8.count >= 6 && number.utf8.allSatisfy(\.isDigit)
     guard path.utf8.count <= 1024, !isPart,
       path.utf8.allSatisfy({ (0x20..<0x7F).contains($0) && $0 != UInt8(ascii: "\\") }),
       components.allSatisfy({ !$0.isEmpty && $0 != "." && $0 != ".." })

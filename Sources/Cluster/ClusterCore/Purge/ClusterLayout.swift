@@ -54,7 +54,12 @@ public struct ClusterLayout: Sendable {
     case ("pki", _): return kind(inPKI: parts, name: name)
     case ("backups", _):
       if last == ".incoming" { return .state }
-      let complete = last.removingSuffix(".partial") ?? last
+      // An incomplete file is named `NAME.RANDOM.partial` or `NAME.partial`.
+      let stem = last.removingSuffix(".partial")
+      let random = stem?.split(atLast: ".").flatMap {
+        Hex.decode(String($0.after))?.count == 4 ? $0 : nil
+      }
+      let complete = random.map { String($0.before) } ?? stem ?? last
       // A host also has the backups of the hosts that were retired.
       return backups.contains { $0.hostAndTime(of: complete) != nil } ? .backup : .foreign
     case ("logs", _): return .owned(if: name == "audit" || isProcessFile(name, [".log", ".log.1"]))

@@ -146,6 +146,8 @@ public enum DataEffect: Sendable {
   /// Sets `inventory`.
   case readInventory(ClusterPlan)
   case backUpBeforeUpgrade(ClusterPlan)
+  /// Sends a request once, and reads the response. A failed request throws an `S3Failure`.
+  case sendToS3(S3Request)
   /// Builds the data of the first plan's only member from the second plan's running store.
   case copyStore(to: ClusterPlan, from: ClusterPlan)
   /// Asks the user, unless the command was given `--yes`.

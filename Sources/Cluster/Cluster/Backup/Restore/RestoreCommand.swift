@@ -53,7 +53,8 @@ extension Command {
     let steps = StepPrinter()
     let directory = try ClusterDirectory(clusterPath(values))
     let claims = try ClaimRestore(values)
-    let source = try UnverifiedBackupFile.open(values.operands[0], values: values, steps: steps)
+    let source = try await UnverifiedBackupFile.open(
+      values.operands[0], values: values, steps: steps, loop: loop)
     if values.boolean("rehearse") {
       let result = try TestRestoreProcess.run(source, printsSteps: true)
       try result.requirePassed()

@@ -2,97 +2,71 @@ import Base
 import ClusterCore
 import CommandKit
 import Cryptography
-import HTTP
-import ImageStore
 import Linux
-import Transport
 
 extension S3Client {
   private static let partBytesMin: UInt64 = 8 << 20
   private static let partsMax: UInt64 = 10_000
 
   /// Uploads a file, and then reads the object to verify it. An object that differs is deleted.
-  func upload(_ path: String, to location: S3Location, steps: StepPrinter?) throws {
-    let expected = try withErrorContext("upload \(location)") {
-      try putFile(path, at: location, steps: steps)
+  func upload(_ path: String, to location: S3Location) async throws {
+    let (sent, received) = (Digest(.sha256), Digest(.sha256))
+    do {
+      try await putFile(path, at: location, digest: sent)
+    } catch let error as Errno {
+      throw CommandError("cannot upload \(location): \(error)")
     }
-    let actual = try withErrorContext("verify \(location) after the upload") {
-      let digest = Digest(.sha256)
-      var progress = BackupProgress("verifying upload", steps: steps)
-      try readObject(location) { part in
-        digest.update(part)
-        progress.addProcessedBytes(part.count)
-      }
-      return digest.finish()
+    var progress = BackupProgress("verifying upload", steps: steps)
+    try await send(S3Request("GET", location), to: "verify \(location) after the upload") { part in
+      received.update(part)
+      progress.addProcessedBytes(part.count)
     }
-    if actual == expected {
-      steps?.printStep("s3", "uploaded and verified \(location)")
-      return
+    guard received.finish() == sent.finish() else {
+      try await delete(location)
+      throw CommandError(
+        "cannot verify \(location): the server returned different data than was uploaded, "
+          + "so the object was deleted", advice: "check the storage server")
     }
-    try delete(location)
-    throw CommandError(
-      "cannot verify \(location): the server returned different data than was uploaded, "
-        + "so the object was deleted", advice: "check the storage server")
-  }
-
-  /// Writes the object to a file that is on the disk of `directory`.
-  func download(_ location: S3Location, to path: String, in directory: String, steps: StepPrinter?)
-    throws
-  {
-    try withErrorContext("download \(location)") {
-      let file = try Files.open(path, [.write, .create, .truncate])
-      var progress = BackupProgress("downloading", steps: steps)
-      try readObject(location) { part in
-        try BackupDiskReserve.requireFreeSpace(writing: part.count, to: directory)
-        try file.write(part)
-        progress.addProcessedBytes(part.count)
-      }
-    }
+    steps?.printStep("s3", "uploaded and verified \(location)")
   }
 
   /// Lists the objects whose keys start with the location's key and have no further slash.
-  func list(_ prefix: S3Location) throws -> [S3Listing.Object] {
-    var bucket = prefix
-    bucket.key = ""
+  func list(_ prefix: S3Location) async throws -> [S3Listing.Object] {
     var query = ["list-type": "2", "prefix": prefix.key, "delimiter": "/"]
     var objects: [S3Listing.Object] = []
-    var tokens: Set<String> = []
-    while true {
-      let body = try withErrorContext("list \(prefix)") {
-        try send(S3Request("GET", bucket, query: query)).body
-      }
-      guard let page = S3Listing(body), page.next.map({ tokens.insert($0).inserted }) != false
-      else {
+    var tokens: Set<String?> = []
+    repeat {
+      let request = S3Request("GET", prefix.withKey(""), query: query)
+      let body = try await send(request, to: "list \(prefix)").document
+      guard let page = S3Listing(body), tokens.insert(page.next).inserted else {
         throw CommandError(
           "cannot list \(prefix): the response is not a valid S3 listing",
           advice: "check --s3-endpoint")
       }
       objects += page.objects.filter { $0.key.hasPrefix(bytes: prefix.key) }
-      guard let next = page.next else { return objects }
-      query["continuation-token"] = next
-    }
+      query["continuation-token"] = page.next
+    } while query["continuation-token"] != nil
+    return objects
   }
 
-  func delete(_ location: S3Location) throws {
-    _ = try withErrorContext("delete \(location)") { try send(S3Request("DELETE", location)) }
+  func delete(_ location: S3Location) async throws {
+    try await send(S3Request("DELETE", location), to: "delete \(location)")
   }
 
-  /// Returns the SHA-256 hash of the uploaded data.
-  private func putFile(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes
-  {
+  private func putFile(_ path: String, at location: S3Location, digest: Digest) async throws {
+    let operation = "upload \(location)"
     let file = try Files.open(path, .read)
     let size = try file.status().size
     let partBytes = Int(max(Self.partBytesMin, size / Self.partsMax + 1))
     guard size > partBytes else {
       let body = try file.readToEnd()
-      try send(S3Request("PUT", location, body: body))
-      return Digest.hash(body, .sha256)
+      try await send(S3Request("PUT", location, body: body), to: operation)
+      return digest.update(body)
     }
-    let created = try send(S3Request("POST", location, query: ["uploads": ""]))
-    guard let id = S3XMLDocument(created.body)["UploadId"] else {
+    let created = try await send(S3Request("POST", location, query: ["uploads": ""]), to: operation)
+    guard let id = S3XMLDocument(created.document)["UploadId"] else {
       throw CommandError("cannot upload \(location): the server returned no upload ID")
     }
-    let digest = Digest(.sha256)
     do {
       var tags: [String] = []
       var progress = BackupProgress("uploading", steps: steps, totalBytes: size)
@@ -100,37 +74,21 @@ extension S3Client {
         let part = try file.read(partBytes, at: offset)
         digest.update(part)
         let query = ["uploadId": id, "partNumber": "\(tags.count + 1)"]
-        let response = try send(S3Request("PUT", location, query: query, body: part))
-        tags.append(response.fields["etag"]?.text ?? "")
+        let put = S3Request("PUT", location, query: query, body: part)
+        tags.append(try await send(put, to: operation).tag?.text ?? "")
         progress.addProcessedBytes(part.count)
       }
-      try completeMultipartUpload(id, of: location, tags: tags)
-    } catch {
-      abortMultipartUpload(id, of: location)
-      throw error
-    }
-    return digest.finish()
-  }
-
-  private func completeMultipartUpload(_ id: String, of location: S3Location, tags: [String]) throws
-  {
-    do {
       let body = S3XMLDocument.completeUploadBody(ofParts: tags)
-      try send(S3Request("POST", location, query: ["uploadId": id], body: body))
+      try await send(
+        S3Request("POST", location, query: ["uploadId": id], body: body), to: operation)
     } catch {
-      // A retry gets `NoSuchUpload` if the first attempt succeeded but its response was lost. The
-      // later verification shows whether the upload is complete.
-      guard (error as? ErrorResponse)?.document["Code"] == "NoSuchUpload" else { throw error }
-    }
-  }
-
-  private func abortMultipartUpload(_ id: String, of location: S3Location) {
-    do {
-      _ = try withErrorContext("abort the upload of \(location)") {
-        try send(S3Request("DELETE", location, query: ["uploadId": id]))
+      do {
+        let abort = S3Request("DELETE", location, query: ["uploadId": id])
+        try await send(abort, to: "abort the upload of \(location)")
+      } catch {
+        printError("Warning: the uploaded parts remain in the bucket: \(error)")
       }
-    } catch {
-      printError("Warning: the uploaded parts remain in the bucket: \(error)")
+      throw error
     }
   }
 }

@@ -22,11 +22,6 @@ enum S3Flags {
       "s3-virtual-hosted", .boolean, help: "use URLs such as BUCKET.HOST/KEY, not HOST/BUCKET/KEY")
   }
 
-  static func isRegion(_ name: String) -> Bool {
-    (1...64).contains(name.utf8.count)
-      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
-  }
-
   static func parseLocation(_ argument: String) throws -> S3Location? {
     guard argument.hasPrefix(bytes: S3Location.scheme) else { return nil }
     guard let location = S3Location(argument) else {
@@ -53,7 +48,7 @@ enum S3Flags {
     let region =
       values.nonEmptyText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION")
       ?? "us-east-1"
-    guard isRegion(region) else {
+    guard S3ConnectionSettings.isRegion(region) else {
       throw InvalidFlagError("--s3-region: expected a region name, such as us-east-1")
     }
     let endpointText =

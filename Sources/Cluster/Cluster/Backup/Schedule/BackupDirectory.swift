@@ -2,7 +2,6 @@ import Base
 import ClusterCore
 import CommandKit
 import Cryptography
-import EventLoop
 import Linux
 
 /// The directory in which a host keeps the automatic backups of one `BackupSeries`.
@@ -19,27 +18,20 @@ struct BackupDirectory {
     try CommandError.withContext("cannot use the backup directory \(path)") {
       try Files.makeDirectories(path)
       for name in try Files.list(path)
-      where name.hasPrefix(bytes: series.prefix)
-        && name.hasSuffix(bytes: BackupWriter.partialSuffix)
-      {
+      where name.hasPrefix(bytes: series.prefix) && name.hasSuffix(bytes: PartialFile.suffix) {
         try Files.remove("\(path)/\(name)")
       }
     }
   }
 
-  /// Returns the path for a new backup. It may wait, because names have a resolution of one second.
-  func unusedPath(_ format: BackupSeries.Format, loop: EventLoop) async throws -> String {
-    while true {
-      let file = "\(path)/\(series.fileName(at: Machine.wallTime(), format))"
-      guard Files.exists(file) else { return file }
-      try await loop.sleep(for: .milliseconds(250))
-    }
+  func newName(_ format: BackupSeries.Format) throws -> String {
+    series.newName(among: try Files.list(path), at: Machine.wallTime(), format)
   }
 
   /// Deletes the files that `expired` selects among all names in the directory.
-  func prune(_ expired: ([String]) -> [String]) throws {
+  func prune(_ expired: ([String]) throws -> [String]) throws {
     try CommandError.withContext("cannot delete expired backups in \(path)") {
-      for name in expired(try Files.list(path)) {
+      for name in try expired(Files.list(path)) {
         do throws(Errno) {
           try Files.remove("\(path)/\(name)")
         } catch {

@@ -39,78 +39,31 @@ struct BackupSettingsFlags {
   }
 
   func apply(to settings: inout BackupSettings) throws {
-    try applySchedule(to: &settings)
-    try applyRetention(to: &settings)
-    try applyStorage(to: &settings)
-  }
-
-  private func applySchedule(to settings: inout BackupSettings) throws {
-    if values.isGiven("schedule") {
-      guard ["on", "off"].contains(values.text("schedule")) else {
-        throw InvalidFlagError("--schedule: must be \"on\" or \"off\"")
-      }
-      settings.isEnabled = values.text("schedule") == "on"
+    func set<Value>(_ setting: inout Value, _ flag: String, _ parse: (String) throws -> Value)
+      rethrows
+    {
+      if values.isGiven(flag) { setting = try parse(flag) }
     }
-    if values.isGiven("interval") {
-      settings.interval = .seconds(values.duration("interval").components.seconds)
-      guard BackupSettings.intervals.contains(settings.interval) else {
-        throw InvalidFlagError("--interval: must be between 1m and 8784h")
-      }
+    try set(&settings.isEnabled, "schedule", isOn)
+    try set(&settings.interval, "interval") { try interval($0, allowsZero: false) }
+    try set(&settings.testRestoreInterval, "rehearsal-interval") {
+      try interval($0, allowsZero: true)
     }
-    if values.isGiven("rehearsal-interval") {
-      let interval = values.duration("rehearsal-interval")
-      guard interval == .zero || BackupSettings.intervals.contains(interval) else {
-        throw InvalidFlagError("--rehearsal-interval: must be 0, or between 1m and 8784h")
-      }
-      settings.testRestoreInterval = .seconds(interval.components.seconds)
-    }
-    if values.isGiven("at") {
-      settings.minuteOfDay = try values.nonEmptyText("at").map(minuteOfDay)
-    }
+    try set(&settings.minuteOfDay, "at") { try values.nonEmptyText($0).map(minuteOfDay) }
     let seconds = settings.interval.components.seconds
     if settings.minuteOfDay != nil, max(seconds, 86_400) % min(seconds, 86_400) != 0 {
       throw InvalidFlagError("--at requires an --interval that divides 24h or is a multiple of it")
     }
-  }
-
-  private func minuteOfDay(_ text: String) throws -> Int {
-    guard let parts = text.split(atFirst: ":"), parts.after.utf8.count == 2,
-      let hour = UInt8(parts.before), hour < 24, let minute = UInt8(parts.after), minute < 60
-    else { throw InvalidFlagError("--at: expected a time in UTC, such as 03:30") }
-    return Int(hour) * 60 + Int(minute)
-  }
-
-  private func applyRetention(to settings: inout BackupSettings) throws {
-    let counts = [
-      ("keep-daily", \BackupSettings.dailyRetention),
-      ("keep-weekly", \BackupSettings.weeklyRetention),
-    ]
-    for (flag, count) in counts where values.isGiven(flag) {
-      settings[keyPath: count] = Int(values.integer(flag))
-      guard (0...BackupSettings.retentions.upperBound).contains(settings[keyPath: count]) else {
-        throw InvalidFlagError(
-          "--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
-      }
+    try set(&settings.dailyRetention, "keep-daily") { try count($0, atLeast: 0) }
+    try set(&settings.weeklyRetention, "keep-weekly") { try count($0, atLeast: 0) }
+    try set(&settings.retention, "retention") { try count($0, atLeast: 1) }
+    set(&settings.prunesS3, "s3-prune", values.boolean)
+    set(&settings.includesVolumes, "volumes", values.boolean)
+    try set(&settings.directory, "directory") {
+      try values.nonEmptyText($0).flatMap(parseBackupDirectory)
     }
-    if values.isGiven("s3-prune") { settings.prunesS3 = values.boolean("s3-prune") }
-    if values.isGiven("retention") {
-      settings.retention = Int(values.integer("retention"))
-      guard BackupSettings.retentions.contains(settings.retention) else {
-        throw InvalidFlagError(
-          "--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
-      }
-    }
-  }
-
-  private func applyStorage(to settings: inout BackupSettings) throws {
-    if values.isGiven("directory") {
-      settings.directory = try values.nonEmptyText("directory").flatMap(parseBackupDirectory)
-    }
-    if values.isGiven("volumes") { settings.includesVolumes = values.boolean("volumes") }
-    if values.isGiven("passphrase-file") {
-      settings.passphrase = try values.nonEmptyText("passphrase-file").map {
-        try BackupPassphrase(file: $0).secret
-      }
+    try set(&settings.passphrase, "passphrase-file") {
+      try values.nonEmptyText($0).map { try BackupPassphrase(file: $0).secret }
     }
     if values.isGiven("plaintext") || values.isGiven("passphrase-file") {
       settings.isPlaintext = try values.requestsPlaintextBackups()
@@ -119,9 +72,7 @@ struct BackupSettingsFlags {
     if values.nonEmptyText("s3") == nil, let flag = S3Flags.names.first(where: values.isGiven) {
       throw InvalidFlagError("--\(flag) requires --s3 s3://BUCKET/PREFIX")
     }
-    if values.isGiven("s3") {
-      settings.s3 = try values.nonEmptyText("s3").map(verifiedS3Destination)
-    }
+    try set(&settings.s3, "s3") { try values.nonEmptyText($0).map(s3Destination) }
     let hasInheritedDestination =
       settings.s3 != nil && !values.isGiven("s3")
       || settings.directory != nil && !values.isGiven("directory")
@@ -144,24 +95,43 @@ struct BackupSettingsFlags {
     let time = settings.minuteOfDay.map {
       "\(WallTime(milliseconds: Int64($0) * 60_000).rfc3339.dropFirst(11).prefix(5)) UTC"
     }
+    let (rehearsal, isEncrypted) = (settings.testRestoreInterval, !settings.isPlaintext)
     return TextTable.plain.text([
       ["Schedule:", onOffText(settings.isEnabled)], ["Interval:", settings.interval.goText],
       ["Retention:", "\(settings.retention)"],
       ["Directory:", settings.directory ?? directory.backups],
       ["Volumes:", onOffText(settings.includesVolumes)],
-      [
-        "Encryption:",
-        settings.usesBackupKey ? "on, with \(key)" : onOffText(!settings.isPlaintext),
-      ],
+      ["Encryption:", settings.usesBackupKey ? "on, with \(key)" : onOffText(isEncrypted)],
       ["S3:", s3 ?? "off"],
       ["S3 pruning:", onOffText(settings.prunesS3)], ["Time of day:", time ?? "any"],
       ["Also kept:", "\(settings.dailyRetention) daily, \(settings.weeklyRetention) weekly"],
-      [
-        "Rehearsal:",
-        settings.testRestoreInterval == .zero
-          ? "off" : "every \(settings.testRestoreInterval.goText)",
-      ],
+      ["Rehearsal:", rehearsal == .zero ? "off" : "every \(rehearsal.goText)"],
     ])
+  }
+
+  private func isOn(_ flag: String) throws -> Bool {
+    if ["on", "off"].contains(values.text(flag)) { return values.text(flag) == "on" }
+    throw InvalidFlagError("--\(flag): must be \"on\" or \"off\"")
+  }
+
+  private func interval(_ flag: String, allowsZero: Bool) throws -> Duration {
+    if allowsZero, values.duration(flag) == .zero { return .zero }
+    let interval = Duration.seconds(values.duration(flag).components.seconds)
+    if BackupSettings.intervals.contains(interval) { return interval }
+    throw InvalidFlagError("--\(flag): must be \(allowsZero ? "0, or " : "")between 1m and 8784h")
+  }
+
+  private func count(_ flag: String, atLeast minimum: Int) throws -> Int {
+    let (count, maximum) = (Int(values.integer(flag)), BackupSettings.retentions.upperBound)
+    if (minimum...maximum).contains(count) { return count }
+    throw InvalidFlagError("--\(flag): must be between \(minimum) and \(maximum)")
+  }
+
+  private func minuteOfDay(_ text: String) throws -> Int {
+    guard let parts = text.split(atFirst: ":"), parts.after.utf8.count == 2,
+      let hour = UInt8(parts.before), hour < 24, let minute = UInt8(parts.after), minute < 60
+    else { throw InvalidFlagError("--at: expected a time in UTC, such as 03:30") }
+    return Int(hour) * 60 + Int(minute)
   }
 
   /// Returns nil for the default directory.
@@ -188,18 +158,10 @@ struct BackupSettingsFlags {
     return path
   }
 
-  /// Lists the prefix, so that wrong settings are rejected before they are saved.
-  private func verifiedS3Destination(_ url: String) throws -> BackupSettings.S3Destination {
+  private func s3Destination(_ url: String) throws -> BackupSettings.S3Destination {
     guard let location = try S3Flags.parseLocation(url)?.appending("") else {
       throw InvalidFlagError("--s3: expected a URL such as s3://BUCKET/PREFIX")
     }
-    let access = try S3Flags.connectionSettings(values)
-    _ = try S3Client(access).list(location)
-    if access.sessionToken != nil {
-      printError(
-        "Warning: uploads will fail when AWS_SESSION_TOKEN expires, usually within hours; "
-          + "use permanent credentials")
-    }
-    return BackupSettings.S3Destination(location: location, access: access)
+    return .init(location: location, access: try S3Flags.connectionSettings(values))
   }
 }

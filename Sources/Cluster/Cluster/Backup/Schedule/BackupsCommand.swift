@@ -22,16 +22,18 @@ extension Command {
     S3Flags.declare(in: &flags)
     return flags
   } runAsync: { values, loop in
-    var list = BackupList()
+    var list = BackupList(directory: try ClusterDirectory(clusterPath(values)), loop: loop)
+    // After an error, print the backups that were found before it.
     defer { list.printTable() }
-    guard let operand = values.operands.first else {
-      try await list.addAllBackups(of: ClusterDirectory(clusterPath(values)), loop: loop)
-      return 0
-    }
-    guard values.operands.count == 1, let location = try S3Flags.parseLocation(operand) else {
+    if values.operands.isEmpty {
+      try await list.addAllBackups()
+    } else if values.operands.count == 1, let prefix = try S3Flags.parseLocation(values.operands[0])
+    {
+      try await list.addObjects(in: prefix, access: S3Flags.connectionSettings(values))
+    } else {
       throw InvalidFlagError("expected no argument, or one URL such as s3://BUCKET/PREFIX")
     }
-    try list.addS3Backups(location, access: S3Flags.connectionSettings(values))
+    if list.rows.isEmpty { printError("No backups found.") }
     return 0
   }
 
@@ -48,6 +50,15 @@ extension Command {
     let old = stored.settings
     let flags = BackupSettingsFlags(values: values, directory: directory)
     try flags.apply(to: &stored.settings)
+    if values.isGiven("s3"), let s3 = stored.settings.s3 {
+      // List the prefix, so that wrong settings are rejected before they are saved.
+      _ = try await S3Client(s3.connectionSettings, in: directory, loop: loop).list(s3.location)
+      if s3.connectionSettings.sessionToken != nil {
+        printError(
+          "Warning: uploads will fail when AWS_SESSION_TOKEN expires, usually within hours; "
+            + "use permanent credentials")
+      }
+    }
     if stored.settings.includesVolumes, !old.includesVolumes { try plan.requireControlPlane() }
     if flags.changesStorage, stored.settings.leavesCluster, stored.settings.usesBackupKey {
       try await BackupKey(access).requireExported()
@@ -69,24 +80,17 @@ extension Command {
   } runOnCluster: { _, plan, directory, loop in
     try plan.requireCAKeys()
     let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
-    if let success = try await backup.run(isForced: true) {
-      printOutput(
-        "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
-      let record = backup.savedSchedule().backupStatus
-      if record.isPaused { BackupSettings.warnBackupsArePaused() }
-      success.omittedVolumes?.warn(about: "the backup")
-      if record.lastTestRestore?.outcome == .failed { try record.lastTestRestore?.requirePassed() }
-      for reason in success.omittedData {
-        printError("Warning: the backup does not contain \(reason)")
-      }
-      if record.awaitsKeyExport {
-        throw CommandError(
-          "the backup stays in the cluster directory, because its key has not been exported",
-          advice: BackupKey.exportAdvice)
-      }
-      if success.omittedVolumes != nil || !success.omittedData.isEmpty { return 1 }
-    }
-    return 0
+    guard let success = try await backup.run(isForced: true) else { return 0 }
+    let size = formatMebibytes(UInt64(clamping: success.sizeBytes))
+    printOutput("\nSaved \(success.location) (\(size)).")
+    let record = backup.schedule.backupStatus
+    if record.isPaused { BackupSettings.warnBackupsArePaused() }
+    let isComplete = reportOmissions(volumes: success.omittedVolumes, data: success.omittedData)
+    if record.lastTestRestore?.outcome == .failed { try record.lastTestRestore?.requirePassed() }
+    guard record.awaitsKeyExport else { return isComplete ? 0 : 1 }
+    throw CommandError(
+      "the backup stays in the cluster directory, because its key has not been exported",
+      advice: BackupKey.exportAdvice)
   }
 
   private static let backupsExportKey = Command(
@@ -131,11 +135,10 @@ extension Command {
     let logger = Logger("backup")
     do {
       let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
-      if let success = try await backup.run(isForced: false) {
-        logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
-        if let omitted = success.omittedVolumes {
-          logger.warn("backup is incomplete", ["omitted": omitted.text])
-        }
+      guard let success = try await backup.run(isForced: false) else { return 0 }
+      logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
+      if let omitted = success.omittedVolumes {
+        logger.warn("backup is incomplete", ["omitted": omitted.text])
       }
       return 0
     } catch {

@@ -24,8 +24,6 @@ struct HostBackupSettings {
     (settings.directory, settings.s3) = (nil, nil)
   }
 
-  var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
-
   /// Throws if the store may be encrypted, but the backup would have its key beside it. A host
   /// without a member has no store encryption key, so it queries the store hosts.
   func requireEncryptionIfStoreEncrypted(_ access: StoreClientFactory) async throws {

@@ -7,7 +7,7 @@ import StoreClient
 /// Reads and updates the `VolumeBackupRun` in the store during one scheduled backup. Store errors
 /// are ignored, because a backup is most important when the store is failing, and a duplicate
 /// backup does little harm.
-struct VolumeBackupRunStore {
+final class VolumeBackupRunStore {
   private(set) var last: VolumeBackupRun?
   private let access: StoreClientFactory
   private var revision: Int64 = 0
@@ -15,18 +15,15 @@ struct VolumeBackupRunStore {
 
   private static let key = Bytes(VolumeBackupRun.key)
 
-  init(access: StoreClientFactory) {
+  init(from access: StoreClientFactory) async {
     self.access = access
-  }
-
-  mutating func loadFromStore() async {
     let entry = try? await access.withStore { try await $0.client.get(Self.key) }
     guard let entry else { return }
     (last, revision) = (VolumeBackupRun(try? JSONValue(parsing: entry.value)), entry.modRevision)
   }
 
-  /// Returns false if another host has started a backup since `loadFromStore`.
-  mutating func tryBeginRun(at now: WallTime) async -> Bool {
+  /// Returns false if another host has started a backup since the last run was read.
+  func tryBeginRun(at now: WallTime) async -> Bool {
     let run = VolumeBackupRun(
       host: access.plan.hostName, started: now, after: last,
       hostCount: access.plan.otherServers(with: .controlPlane).count + 1)

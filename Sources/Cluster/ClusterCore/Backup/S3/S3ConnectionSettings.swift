@@ -1,3 +1,5 @@
+import Base
+
 /// The server and the credentials for requests to S3-compatible storage.
 public struct S3ConnectionSettings: Hashable, JSONRecord {
   /// A URL without a path, such as `https://s3.example.com:9000`.
@@ -16,6 +18,11 @@ public struct S3ConnectionSettings: Hashable, JSONRecord {
     self.region = region
     self.accessKeyID = accessKeyID
     self.secretAccessKey = secretAccessKey
+  }
+
+  public static func isRegion(_ name: String) -> Bool {
+    (1...64).contains(name.utf8.count)
+      && name.utf8.allSatisfy { $0.isLetterOrDigit || "-_".utf8.contains($0) }
   }
 
   public static let jsonDefaults = S3ConnectionSettings(

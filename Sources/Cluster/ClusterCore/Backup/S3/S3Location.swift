@@ -3,7 +3,7 @@ import Base
 /// An object or a prefix in S3, written as `s3://BUCKET/KEY`. The key is not percent-encoded.
 public struct S3Location: Hashable, Sendable, LosslessStringConvertible {
   public let bucket: String
-  public var key: String
+  public private(set) var key: String
 
   public static let scheme = "s3://"
 
@@ -15,7 +15,7 @@ public struct S3Location: Hashable, Sendable, LosslessStringConvertible {
     key = parts.map { String($0.after) } ?? ""
     let isBucket =
       (3...255).contains(bucket.utf8.count)
-      && bucket.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
+      && bucket.utf8.allSatisfy { $0.isLetterOrDigit || ".-_".utf8.contains($0) }
     let isNormalized =
       !("/" + key).contains(bytes: "//")
       && !key.split(byte: "/").contains { $0 == "." || $0 == ".." }
@@ -30,8 +30,12 @@ public struct S3Location: Hashable, Sendable, LosslessStringConvertible {
 
   /// Returns the location of `name` below this one. An empty name returns the prefix itself.
   public func appending(_ name: String) -> S3Location {
+    withKey(key + (isPrefix ? "" : "/") + name)
+  }
+
+  public func withKey(_ key: String) -> S3Location {
     var location = self
-    location.key += (isPrefix ? "" : "/") + name
+    location.key = key
     return location
   }
 }

@@ -1,5 +1,5 @@
 public import Base
-import Objects
+public import HTTP
 
 /// A request to S3, signed with AWS Signature Version 4.
 public struct S3Request: Sendable {
@@ -7,7 +7,7 @@ public struct S3Request: Sendable {
   public let body: Bytes
   /// The MD5 hash of the body. A bucket with Object Lock rejects uploads without it.
   public var bodyMD5: Bytes?
-  private let location: S3Location
+  public let location: S3Location
   private let query: String
 
   /// An empty key addresses the bucket.
@@ -17,8 +17,10 @@ public struct S3Request: Sendable {
     self.method = method
     self.body = body
     self.location = location
-    self.query = query.map { (name: Self.percentEncoded($0), value: Self.percentEncoded($1)) }
-      .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
+    self.query = query.map {
+      (name: PercentEncoding.encoded($0), value: PercentEncoding.encoded($1))
+    }
+    .sorted { $0.name < $1.name }.map { "\($0.name)=\($0.value)" }.joined(separator: "&")
   }
 
   public func url(_ access: S3ConnectionSettings) -> String {
@@ -29,15 +31,15 @@ public struct S3Request: Sendable {
 
   private func path(_ access: S3ConnectionSettings) -> String {
     let parts = [access.isVirtualHosted ? "" : location.bucket, location.key]
-    return Self.percentEncoded(
-      "/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
+    let path = "/" + parts.filter { !$0.isEmpty }.joined(separator: "/")
+    return PercentEncoding.encoded(path).replacing(bytes: "%2F", with: "/")
   }
 
   /// Returns the header fields to send in addition to `host`. The signature covers the body, so
   /// the server rejects a body that was corrupted in transit.
   public func signedFields(
     host: String, access: S3ConnectionSettings, now: WallTime, sha256: (Bytes) -> Bytes
-  ) -> [(name: String, value: String)] {
+  ) -> HeaderFields {
     let (time, bodyHash) = (now.basicFormat, Hex.encode(sha256(body)))
     var fields = [("x-amz-content-sha256", bodyHash), ("x-amz-date", time)]
     if let token = access.sessionToken { fields.append(("x-amz-security-token", token)) }
@@ -56,7 +58,8 @@ public struct S3Request: Sendable {
     let authorization =
       "AWS4-HMAC-SHA256 Credential=\(access.accessKeyID)/\(scope), SignedHeaders=\(names), "
       + "Signature=\(Hex.encode(signature))"
-    return fields + [("authorization", authorization)]
+    return HeaderFields(
+      (fields + [("authorization", authorization)]).map { .init(Bytes($0), Bytes($1)) })
   }
 
   /// RFC 2104, with the block size of SHA-256.
@@ -67,13 +70,4 @@ public struct S3Request: Sendable {
     return sha256(Bytes(joining: [Bytes(block.map { $0 ^ 0x5C }), inner]))
   }
 
-  private static func percentEncoded(_ string: String, keeping extra: String = "") -> String {
-    string.utf8.map { byte in
-      let character = Character(Unicode.Scalar(byte))
-      let isUnreserved =
-        character.isASCII
-        && (character.isLetter || character.isNumber || ("-._~" + extra).utf8.contains(byte))
-      return isUnreserved ? String(character) : "%" + Hex.encode(Bytes([byte])).uppercased()
-    }.joined()
-  }
 }

@@ -19,6 +19,17 @@ public struct BackupRetention: Hashable, JSONRecord {
     among names: [String], of series: BackupSeries, newest: String, missingVolumes: [String],
     settings: BackupSettings, currentHosts: Set<String>
   ) -> [String] {
+    /// Returns each host's last backup in each of the last `count` periods that have a backup.
+    func lastPerPeriod(count: Int, days: Int64) -> [String] {
+      guard count > 0, let latest = series.creationTime(of: newest) else { return [] }
+      var periods: [Int64: [String: String]] = [:]
+      for name in names.sorted() {
+        guard let (host, time) = series.hostAndTime(of: name), time <= latest else { continue }
+        // Weeks start on Monday, and 1970 started on a Thursday.
+        periods[(time.milliseconds / 86_400_000 + 3) / days, default: [:]][host] = name
+      }
+      return periods.sorted { $0.key < $1.key }.suffix(count).flatMap(\.value.values)
+    }
     let existing = Set(names).subtracting([newest])
     let fallback = existing.filter { series.creationTime(of: $0) != nil }.max()
     lastCopies = missingVolumes.reduce(into: [:]) { copies, volume in
@@ -26,11 +37,9 @@ public struct BackupRetention: Hashable, JSONRecord {
         .first(where: existing.contains)
     }
     previous = newest
-    let retained = Set(lastCopies.values).union(
-      Self.lastBackupPerPeriod(settings.dailyRetention, ofPeriods: 1, among: names, series, newest)
-    ).union(
-      Self.lastBackupPerPeriod(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest)
-    )
+    let daily = lastPerPeriod(count: settings.dailyRetention, days: 1)
+    let weekly = lastPerPeriod(count: settings.weeklyRetention, days: 7)
+    let retained = Set(lastCopies.values + daily + weekly)
     // Keep the backups of removed hosts while a volume is missing. After a restore on a new host,
     // they may have its only copy.
     return series.expiredBackups(
@@ -39,18 +48,4 @@ public struct BackupRetention: Hashable, JSONRecord {
     ).filter { !retained.contains($0) }
   }
 
-  /// Returns each host's last backup in each of the last `count` periods that have a backup.
-  private static func lastBackupPerPeriod(
-    _ count: Int, ofPeriods days: Int64, among names: [String], _ series: BackupSeries,
-    _ newest: String
-  ) -> [String] {
-    guard count > 0, let latest = series.creationTime(of: newest) else { return [] }
-    var periods: [Int64: [String: String]] = [:]
-    for name in names.sorted() {
-      guard let (host, time) = series.hostAndTime(of: name), time <= latest else { continue }
-      // Weeks start on Monday, and 1970 started on a Thursday.
-      periods[(time.milliseconds / 86_400_000 + 3) / days, default: [:]][host] = name
-    }
-    return periods.sorted { $0.key < $1.key }.suffix(count).flatMap(\.value.values)
-  }
 }

@@ -82,14 +82,15 @@ public struct BackupSchedule: Hashable, JSONRecord {
     (backupStatus.needsKeyExport, backupStatus.awaitsKeyExport) = (isNeeded, isAwaited)
   }
 
-  /// Records the mount point that contains the backup directory, and returns nil. If the previously
-  /// recorded one is no longer mounted, keeps and returns that one instead.
-  public mutating func observeMountPoint(_ current: String, of path: String) -> String? {
+  /// Records the mount point that contains the backup directory, because a manually mounted share
+  /// is not in /etc/fstab. Throws if the one that was recorded before is no longer mounted.
+  public mutating func requireSameMount(_ current: String, of path: String) throws {
     if directory == path, let mountPoint, mountPoint.utf8.count > current.utf8.count {
-      return mountPoint
+      throw CommandError(
+        "cannot use the backup directory \(path): \(mountPoint) is no longer mounted",
+        advice: "mount it, or choose another directory with 'keelson backups config --directory'")
     }
     (directory, mountPoint) = (path, current)
-    return nil
   }
 
   private func isDue(_ settings: BackupSettings, now: WallTime, after lastRun: VolumeBackupRun?)

@@ -35,12 +35,20 @@ public struct BackupSeries: Hashable, Sendable {
     prefix + time.basicFormat + format.rawValue
   }
 
+  /// Returns the name for a new backup. Names have a resolution of one second, so one that directly
+  /// follows another gets the next free second, which keeps the names in order.
+  public func newName(among names: [String], at now: WallTime, _ format: Format) -> String {
+    let taken = Set(names.compactMap(creationTime).map { $0.milliseconds / 1000 })
+    var second = now.milliseconds / 1000
+    // A time that is more than a minute ahead is from before the clock was set back.
+    second = taken.filter((second..<second + 60).contains).max() ?? second
+    while taken.contains(second) { second += 1 }
+    return fileName(at: WallTime(milliseconds: second * 1000), format)
+  }
+
   /// Returns nil if the file does not belong to this series.
   public func creationTime(of name: String) -> WallTime? {
-    let stems = Format.allCases.compactMap {
-      name.removingPrefix(prefix)?.removingSuffix($0.rawValue)
-    }
-    return stems.first.flatMap { WallTime(basicFormat: $0) }
+    name.removingPrefix(prefix)?.contains(byte: "-") == false ? WallTime(backupName: name) : nil
   }
 
   /// Returns the files to delete after the backup `newest` has succeeded. The result never includes
@@ -69,13 +77,9 @@ public struct BackupSeries: Hashable, Sendable {
 
   /// Returns nil unless the file is an automatic backup of this cluster.
   public func hostAndTime(of name: String) -> (host: String, time: WallTime)? {
-    for kind in Kind.allCases {
-      guard let stem = name.removingPrefix(kind.rawValue + "-")?.split(atLast: "-")?.before,
-        let host = String(stem).removingSuffix("-" + clusterID),
-        let time = BackupSeries(kind, host: host, clusterID: clusterID).creationTime(of: name)
-      else { continue }
-      return (host, time)
-    }
-    return nil
+    guard let stem = name.split(atLast: "-")?.before.removingSuffix("-" + clusterID),
+      let host = Kind.allCases.compactMap({ stem.removingPrefix($0.rawValue + "-") }).first
+    else { return nil }
+    return WallTime(backupName: name).map { (host, $0) }
   }
 }

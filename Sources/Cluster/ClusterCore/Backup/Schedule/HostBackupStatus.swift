@@ -58,12 +58,6 @@ public struct HostBackupStatus: Hashable, JSONRecord {
     /// The number of consecutive failures, including this one.
     public private(set) var count: Int
 
-    public init(time: WallTime, message: String, count: Int) {
-      self.time = time
-      self.message = message
-      self.count = count
-    }
-
     public static let jsonDefaults = Failure(time: WallTime(milliseconds: 0), message: "", count: 1)
     public static let jsonMembers: Members = [
       .required("time", \.time), .optional("message", \.message),

@@ -121,7 +121,7 @@ extension SimulatedCluster {
       for claim in claims { try moveClaim(claim, to: node, from: host) }
     case .copyStore, .confirm, .confirmPurge, .installRestoredHostData, .resumeBackups,
       .installAddOn, .removeAddOnFiles, .takeOverAddOn,
-      .serve, .evictPods:
+      .serve, .evictPods, .sendToS3:
       break
     }
   }
