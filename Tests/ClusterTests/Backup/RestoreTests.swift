@@ -34,10 +34,13 @@ import Testing
 
   func install(_ archive: BackupArchive, existing: ClusterPlan? = nil) throws {
     if let existing { try Files.replace(directory.clusterFile, with: existing.encoded) }
-    try BackupFileRestorer(
-      archive: archive, target: target(archive, existing: existing), directory: directory,
-      steps: StepPrinter()
-    ).install()
+    try restore(archive, existing: existing).installFiles()
+  }
+
+  func restore(_ archive: BackupArchive, existing: ClusterPlan? = nil) throws -> ClusterRestore {
+    ClusterRestore(
+      archive: archive, target: try target(archive, existing: existing), directory: directory,
+      steps: StepPrinter())
   }
 
   @Test(arguments: ["store.tar", "store.tar.enc"])
@@ -121,11 +124,7 @@ import Testing
     var plan = ClusterPlan.singleHost()
     let policy = cluster.file("etc/audit.yaml")
     plan.apiServerFlags = ["--audit-policy-file=\(policy)"]
-    func check(_ archive: BackupArchive) throws {
-      try RestorePreflight(
-        archive: archive, target: target(archive), directory: directory
-      ).checkFlagFiles()
-    }
+    func check(_ archive: BackupArchive) throws { try restore(archive).checkFlagFiles() }
     expectError(containing: policy) { try check(backup(of: plan)) }
     let complete = try backup(of: plan, changes: ["pki/flag.audit-policy-file": "rules"])
     try check(complete)

@@ -12,12 +12,11 @@ import StoreClient
 /// single-member cluster on loopback, so it needs neither a quorum nor the host's old address.
 final class TemporaryStoreMembers {
   private(set) var endpoints: [String] = []
-  private let access: StoreClientFactory
-  /// Prevents the host from starting during the backup. It is unused if the caller has that lock.
-  private let lock: HostShell
-  private var processes: [Process] = []
+  /// Prevents the host from starting during the backup, unless the caller has that lock.
+  private let shell: HostShell
 
-  private var path: String { access.directory.run + "/stopped-store" }
+  private var directory: ClusterDirectory { shell.directory }
+  private var path: String { directory.run + "/stopped-store" }
 
   /// Returns nil unless the host is stopped, has store data, and reaches no running member.
   init?(ifNeededBy backup: ClusterBackup, isLocked: Bool = false) async throws {
@@ -32,14 +31,13 @@ final class TemporaryStoreMembers {
     var others = backup
     others.endpoints = plan.otherEndpoints
     if (try? await others.mostUpToDateMember()) != nil { return nil }
-    access = backup.access
-    lock = HostShell(directory, loop: backup.loop)
-    if !isLocked { try await lock.run(.lockCommands()) }
+    shell = HostShell(directory, loop: backup.loop)
+    if !isLocked { try await shell.run(.lockCommands()) }
     // The host may have started before the lock was taken.
     guard try isHostStopped() else { return nil }
     do {
       try Files.removeTree(path)
-      for member in members { try await start(member) }
+      for member in members { try await start(member, of: plan) }
     } catch {
       stopAndRemoveFiles()
       throw error
@@ -51,37 +49,35 @@ final class TemporaryStoreMembers {
   }
 
   func stopAndRemoveFiles() {
-    // If this fails, the members are terminated when this process exits, and the next backup
-    // removes the files.
-    for process in processes where (try? process.signal(.kill)) != nil { _ = try? process.wait() }
+    shell.recovery.killProcesses()
+    // If this fails, the next backup removes the files.
     try? Files.removeTree(path)
   }
 
-  private func start(_ member: ClusterPlan.Member) async throws {
+  private func start(_ member: ClusterPlan.Member, of plan: ClusterPlan) async throws {
+    guard var row = try plan.table(in: directory)[member.name] else { return }
     let data = try copyData(of: member)
     let (client, peer) = try Self.freeURLs()
-    let flags = [
+    row.replaceFlags([
       "--data-dir": data, "--listen-client-urls": client, "--advertise-client-urls": client,
       "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer,
       "--initial-cluster": "\(member.name)=\(peer)", "--listen-node-urls": "https://127.0.0.1:0",
-    ]
-    let table = ClusterCommandLines(
-      access.plan, environment: try HostEnvironment(of: access.plan, in: access.directory)
-    ).table
-    let original = table[member.name]?.arguments ?? []
-    let arguments = zip(original, original.dropFirst()).map { flags[$0] ?? $1 }
-    let log = try Files.open(data + ".log", [.write, .create])
-    var program = ProcessSpecification("/proc/self/exe", arguments + ["--force-new-cluster"])
-    (program.descriptors, program.deathSignal) = ([nil, log.rawValue, log.rawValue], .kill)
-    let process = try Process.spawn(program)
-    processes.append(process)
-    try log.close()
-    try await awaitMember(process, at: client, log: data + ".log")
+    ])
+    row.arguments = ["/proc/self/exe"] + row.arguments.dropFirst() + ["--force-new-cluster"]
+    let probe = HostStep.withStore(
+      of: plan, at: [client], timeout: .seconds(1), .store(.readRecords))
+    let start = HostStep.startTemporary(
+      row, log: data + ".log", within: .seconds(120), until: probe)
+    let advice =
+      "if the store is encrypted, check \(directory.privateKeyFile("store-encryption")); "
+      + "otherwise take the backup on another host"
+    try await shell.run(
+      start.withContext("cannot read the data of the stopped store", advice: advice))
     endpoints.append(client)
   }
 
   private func copyData(of member: ClusterPlan.Member) throws -> String {
-    let (source, target) = (access.directory.dataPath(of: member.name), "\(path)/\(member.name)")
+    let (source, target) = (directory.dataPath(of: member.name), "\(path)/\(member.name)")
     try Files.makeDirectories(target)
     // Omit the file `rescued`, because it would make the store ignore --force-new-cluster.
     let names = try Files.list(source).filter {
@@ -92,34 +88,6 @@ final class TemporaryStoreMembers {
     let run = try SubprocessResult(cp, input: Bytes(), timeout: .seconds(3600))
     guard run.hasSucceeded else { throw CommandError("cannot copy \(source): \(run.errorSummary)") }
     return target
-  }
-
-  private func awaitMember(_ process: Process, at url: String, log: String) async throws {
-    var reason = ""
-    func failure() -> CommandError {
-      let lastLine = (try? Files.read(log))?.text.split(byte: "\n").last ?? ""
-      return CommandError(
-        "cannot read the data of the stopped store: \(reason)\n  | \(lastLine)",
-        advice:
-          "if the store is encrypted, check \(access.directory.privateKeyFile("store-encryption")); "
-          + "otherwise take the backup on another host")
-    }
-    _ = try await access.withStore([url], timeout: .seconds(1)) { store in
-      try await access.loop.pollUntil(within: .seconds(120), failure) { () -> Bool? in
-        if try process.reapIfExited() != nil {
-          processes.removeLast()
-          reason = "the store member has exited"
-          throw failure()
-        }
-        do throws(StoreError) {
-          _ = try await store.records()
-          return true
-        } catch {
-          reason = error.description
-          return nil
-        }
-      }
-    }
   }
 
   private static func freeURLs() throws -> (String, String) {

@@ -24,7 +24,7 @@ extension HostShell {
     case .purge: try purge?.run(steps: steps)
     case .stageRestoredStore, .installRestoredFiles, .installRestoredHostData,
       .installRestoredStore, .resumeBackups:
-      try await restore?.perform(effect)
+      try await restore?.perform(effect, &state, loop: loop)
     case .installAddOn(let name, let choices):
       let files = try addOn(name)
       var installation = try files.readInstallation() ?? files.newInstallation()
@@ -45,10 +45,8 @@ extension HostShell {
       let transfer = InventoryTransfer(item: item, directory: directory)
       state.response = try await Task.detached { try transfer.respond(to: request) }.value
     case .moveClaims(let claims, let node):
-      let access = StoreClientFactory(
-        plan: try state.files.requirePlan(), directory: directory, loop: loop)
-      try await ClaimTransfer.move(
-        try ClaimName.parse(claims), to: node, access: access, steps: steps, isConfirmed: true)
+      let move = ClaimTransfer(isConfirmed: true).move(try ClaimName.parse(claims), to: node)
+      try await directory.run(move, loop: loop, steps: steps)
     case .evictPods(let node, let timeout):
       try await directory.run(NodeDrain(node).evictAllPods(within: timeout), loop: loop)
     }

@@ -1,5 +1,114 @@
+import Base
 import ClusterCore
+import CommandKit
+import JSON
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// The archives and the processes that the `RecoveryEffect`s of one command use.
+struct RecoveryResources {
+  var archive: BackupArchive?
+  var writer: BackupWriter?
+  fileprivate var processes: [Process] = []
+
+  /// If a kill fails, the process is still terminated when this process exits.
+  func killProcesses() {
+    for process in processes where (try? process.signal(.kill)) != nil { _ = try? process.wait() }
+  }
+}
 
 extension HostShell {
-  func perform(_ effect: RecoveryEffect, _ state: inout HostState) async throws {}
+  func perform(_ effect: RecoveryEffect, _ state: inout HostState) async throws {
+    let (nodes, files) = (state.recovery.nodes, state.files)
+    func agent(_ node: String) throws -> AgentVolumeClient {
+      try AgentVolumeClient(nodes[node], plan: files.requirePlan(), directory: directory)
+    }
+    switch effect {
+    case .checkAgent(let node): try agent(node).checkHealth()
+    case .request(let action, let volume, let parameters, let node):
+      state.response = try agent(node).send(action, volume: volume, parameters)
+    case .upload(let upload, let source):
+      let stream = UploadStream(upload, to: try agent(upload.node), steps: steps)
+      _ = try agent(source).download(upload.volume, write: stream.write)
+      state.recovery.uploadedBytes[upload.volume] = try stream.flush()
+    case .uploadEntries(let uploads):
+      var streams: [UploadStream] = []
+      try recovery.archive?.readEntries(prefix: BackupFormat.volumesPrefix) { event in
+        switch event {
+        case .begin(let path):
+          streams = try uploads[path, default: []].map {
+            UploadStream($0, to: try agent($0.node), steps: steps)
+          }
+        case .contents(let bytes): for stream in streams { try stream.write(bytes) }
+        case .end:
+          for stream in streams { state.recovery.uploadedBytes[stream.volume] = try stream.flush() }
+        }
+      }
+    case .backUp(let volume, let entry, let isNodeStopped):
+      let node = NodeDirectory(directory.nodePath(volume.node))
+      state.recovery.copiedVolumes = try backUp(
+        volume.name, as: entry,
+        from: isNodeStopped ? node.archiveVolume : agent(volume.node).download)
+    case .startProcess(let arguments, let path):
+      let log = try Files.open(path, [.write, .create])
+      var program = ProcessSpecification(arguments[0], Array(arguments.dropFirst()))
+      (program.descriptors, program.deathSignal) = ([nil, log.rawValue, log.rawValue], .kill)
+      recovery.processes.append(try Process.spawn(program))
+      try log.close()
+    case .checkProcess:
+      guard let exit = try recovery.processes.last?.reapIfExited() else { return }
+      recovery.processes.removeLast()
+      throw TemporaryProcessExit(code: exit.shellCode)
+    }
+  }
+
+  /// Copies a volume into a new archive entry, and returns the names of all volumes in that entry.
+  private func backUp(
+    _ volume: String, as entry: String,
+    from download: (String, (Bytes) throws -> Void) throws -> [String]
+  ) throws -> [String] {
+    var pendingEntry: String? = entry
+    do {
+      let names = try download(volume) { bytes in
+        try BackupWriter.Failure.wrappingErrors {
+          if let entry = pendingEntry.take() { try recovery.writer?.beginEntry(entry) }
+          try recovery.writer?.write(bytes)
+        }
+      }
+      if names.contains(volume), pendingEntry == nil { return names }
+      throw CommandError("the node did not send the volume")
+    } catch let failure as HostOperationError {
+      throw CommandError(failure.message)
+    }
+  }
+}
+
+/// Sends the archive of a `VolumeUpload` in the largest parts that a node's agent accepts.
+private final class UploadStream {
+  let volume: String
+  private let id: String
+  private let agent: AgentVolumeClient
+  private var pending = ByteBuffer()
+  private var sentBytes = 0
+  private var progress: BackupProgress
+
+  init(_ upload: VolumeUpload, to agent: AgentVolumeClient, steps: StepPrinter) {
+    (volume, id, self.agent) = (upload.volume, upload.id, agent)
+    progress = BackupProgress("sending", steps: steps)
+  }
+
+  func write(_ bytes: Bytes) throws {
+    if pending.count + bytes.count > NodeDirectory.uploadPartBytesMax { _ = try flush() }
+    pending.write(bytes)
+  }
+
+  /// Returns the size of everything that has been sent.
+  func flush() throws -> Int {
+    let part = pending.take()
+    _ = try agent.send("upload", volume: volume, ["id": id, "offset": "\(sentBytes)"], body: part)
+    progress.addProcessedBytes(part.count)
+    sentBytes += part.count
+    return sentBytes
+  }
 }

@@ -19,6 +19,7 @@ final class HostShell {
   var values: FlagValues?
   var restore: ClusterRestore?
   var s3: S3Client?
+  var recovery = RecoveryResources()
   var supervisor: ClusterSupervisor?
   var updateElectionPeers: VirtualIPElector.PeerUpdate?
 

@@ -5,7 +5,6 @@ import EtcdAPI
 import EventLoop
 import JSON
 import Linux
-import NodeAgentCore
 import Objects
 import StoreClient
 
@@ -33,16 +32,5 @@ struct HostStore {
 
   func records() async throws(StoreError) -> ClusterRecords {
     ClusterRecords(try await client.range(RangeRequest(prefix: ClusterRecords.prefix)))
-  }
-
-  func hasHeartbeat(_ node: String) async throws -> Bool {
-    try await client.get(NodeStoreKeys(node: node).heartbeat) != nil
-  }
-
-  /// Returns true if the Node exists, or if an agent is about to register it.
-  func hasNode(_ name: String) async throws -> Bool {
-    let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
-    if try await client.get(key) != nil { return true }
-    return try await hasHeartbeat(name)
   }
 }

@@ -28,13 +28,14 @@ struct HostDataBackup {
 
   /// `destination` is the directory of the archive. `earlier` are the omissions to record too.
   func write(to writer: BackupWriter, on destination: String, after earlier: [String]) throws {
-    let addOns = AddOn.all.map(\.name)
     var omissions = earlier.map { $0 + "\n" }.joined()
-    for data in [.history] + addOns.map(HostDataDirectory.addOn) {
+    for data in [.history] + AddOn.all.map({ HostDataDirectory.addOn($0.name) }) {
       guard let root = data.path(plan, in: directory), Files.exists(root) else { continue }
       do {
         let files = try openFiles(data, in: root)
-        try requireSpace(for: files, on: destination)
+        // Leave enough space for the next backup of the store.
+        let bytes = files.reduce(0) { $0 + $1.sizeBytes } * 2
+        try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: bytes), to: destination)
         for file in files { try copy(file, as: data.entryPrefix + file.name, to: writer) }
         if !files.isEmpty { steps?.printStep("data", "saved \(data)") }
       } catch let error as BackupWriter.Failure {
@@ -74,12 +75,6 @@ struct HostDataBackup {
       }
     }
     throw CommandError("the files in \(root) keep changing")
-  }
-
-  /// Throws if copying the files would not leave enough space for the next backup of the store.
-  private func requireSpace(for files: [SourceFile], on destination: String) throws {
-    let bytes = files.reduce(0) { $0 + $1.sizeBytes }
-    try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: bytes * 2), to: destination)
   }
 }
 

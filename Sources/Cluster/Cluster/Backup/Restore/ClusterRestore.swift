@@ -1,67 +1,57 @@
 import Base
 import ClusterCore
 import CommandKit
-import EtcdAPI
 import EventLoop
-import JSON
 import Linux
-import StoreClient
 
 /// Implements `keelson restore`: observes the host, and performs the steps of `RestorePlan`.
-final class ClusterRestore {
+struct ClusterRestore {
   let archive: BackupArchive
-  let values: FlagValues
+  let target: RestoredHostConfiguration
   let directory: ClusterDirectory
-  let loop: EventLoop
   let steps: StepPrinter
-  /// Whether volumes are restored afterward, which requires a node on this host.
-  var requiresNode = false
-  /// Whether the history or an add-on's data could not be restored.
-  private(set) var lacksHostData = false
 
-  private var target: RestoredHostConfiguration?
-  private var store: StoreDataRestore?
-
-  init(
-    archive: BackupArchive, values: FlagValues, directory: ClusterDirectory, loop: EventLoop,
-    steps: StepPrinter
-  ) {
-    self.archive = archive
-    self.values = values
-    self.directory = directory
-    self.loop = loop
-    self.steps = steps
+  private var store: StoreDataRestore {
+    StoreDataRestore(archive: archive, plan: target.plan, directory: directory, steps: steps)
   }
 
-  /// Returns after the cluster is ready.
-  func run() async throws -> RestoredHostConfiguration {
-    do { return try await restore() } catch let rejection as RestoreRejection {
+  /// Returns after the cluster is ready. Set `requiresNode` if volumes are restored afterward.
+  static func run(
+    _ archive: BackupArchive, on shell: HostShell, values: FlagValues, requiresNode: Bool
+  )
+    async throws -> (target: RestoredHostConfiguration, lacksHostData: Bool)
+  {
+    let directory = shell.directory
+    try await shell.run(HostRestore.prepare)
+    do {
+      let existing = try existingPlan(in: directory)
+      var observed = RestoreObservedState(manifest: archive.manifest, now: Machine.wallTime())
+      (observed.existingCluster, observed.journal) = (
+        existing?.token, try HostFiles(in: directory).journal
+      )
+      try observed.requireSameCluster()
+      let target = try RestoredHostConfiguration(
+        archive, existing: existing, isNewHost: observed.isNewHost, values: values,
+        directory: directory)
+      if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
+      let restore = Self(archive: archive, target: target, directory: directory, steps: shell.steps)
+      let planned = try restore.plan(&observed, replacing: existing, values: values)
+      (shell.restore, shell.values) = (restore, values)
+      let host = HostRestore(to: target.plan, hosts: target.hosts, oldHosts: target.oldHosts)
+      let state = try await shell.run(host.steps(planned, from: archive.manifest))
+      return (target, state.recovery.lacksHostData)
+    } catch let rejection as RestoreRejection {
       throw CommandError(
         "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }
   }
 
-  private func restore() async throws -> RestoredHostConfiguration {
-    let shell = HostShell(directory, loop: loop, steps: steps)
-    (shell.restore, shell.values) = (self, values)
-    try await shell.run(HostRestore.prepare)
-    let existing = try existingPlan()
-    var observed = RestoreObservedState(manifest: archive.manifest, now: Machine.wallTime())
-    observed.existingCluster = existing?.token
-    observed.journal = try HostFiles(in: directory).journal
-    guard existing == nil || existing?.token == archive.manifest.cluster else {
-      throw RestoreRejection.otherCluster
-    }
-    let target = try RestoredHostConfiguration(
-      archive, existing: existing, isNewHost: observed.isNewHost, values: values,
-      directory: directory)
-    if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
-    let store = StoreDataRestore(
-      archive: archive, plan: target.plan, directory: directory, steps: steps)
+  /// Completes the observations, and runs all checks before anything is changed.
+  private func plan(
+    _ observed: inout RestoreObservedState, replacing existing: ClusterPlan?, values: FlagValues
+  ) throws -> [RestoreStep] {
     observed.isMultiHost = target.hosts != nil
-    let preflight = RestorePreflight(
-      archive: archive, target: target, directory: directory)
-    observed.respondingHosts = preflight.respondingHosts(isNewHost: observed.isNewHost)
+    observed.respondingHosts = respondingHosts(isNewHost: observed.isNewHost)
     observed.requiredBytes = store.requiredBytes
     observed.availableBytes = try Files.fileSystemSpace(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
@@ -69,51 +59,36 @@ final class ClusterRestore {
       target.source.members.isEmpty && existing?.members.isEmpty != false && !store.isEncrypted
       && !values.boolean("allow-unencrypted")
     let planned = try RestorePlan.steps(for: observed)
-    try preflight.checkFlagFiles()
-    if existing == nil { try preflight.checkHost() }
+    try checkFlagFiles()
+    if existing == nil { try checkHost() }
     if observed.isNewHost, planned.contains(.installFiles) {
-      try preflight.checkAddresses(isForced: observed.isForced)
+      try checkAddresses(isForced: observed.isForced)
     }
     for warning in target.warnings { printError("Warning: \(warning)") }
-    (self.target, self.store) = (target, store)
-    try await shell.run(
-      HostRestore(to: target.plan, hosts: target.hosts, oldHosts: target.oldHosts).steps(
-        planned, from: archive.manifest))
-    return target
+    return planned
   }
 
   /// Performs the effects that read the archive.
-  func perform(_ effect: DataEffect) async throws {
-    guard let target, let store else { return }
-    let plan = target.plan
+  func perform(_ effect: DataEffect, _ state: inout HostState, loop: EventLoop) async throws {
     switch effect {
     case .stageRestoredStore(let revision): try store.stageMemberData(currentRevision: revision)
-    case .installRestoredFiles:
-      try BackupFileRestorer(archive: archive, target: target, directory: directory, steps: steps)
-        .install()
-    case .installRestoredHostData:
-      lacksHostData = try !HostDataRestore(
-        archive: archive, plan: plan, directory: directory, steps: steps
-      ).install()
+    case .installRestoredFiles: try installFiles()
+    case .installRestoredHostData: state.recovery.lacksHostData = try !installHostData()
     case .installRestoredStore: try store.replaceMemberData()
     case .resumeBackups(let isNewHost):
-      let current = try ClusterPlan.readExisting(in: directory)
-      try await ScheduledBackup(plan: current, directory: directory, loop: loop)
+      let plan = try ClusterPlan.readExisting(in: directory)
+      try await ScheduledBackup(plan: plan, directory: directory, loop: loop)
         .continueAfterRestore(isNewHost: isNewHost)
-      await ClusterBackup(plan: current, directory: directory, loop: loop).recordManualBackup(
-        archive)
+      await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManualBackup(archive)
     default: break
     }
   }
 
-  private func existingPlan() throws -> ClusterPlan? {
-    do {
-      return try ClusterPlan.read(directory)
-    } catch let failure as CommandError {
+  private static func existingPlan(in directory: ClusterDirectory) throws -> ClusterPlan? {
+    do { return try ClusterPlan.read(directory) } catch let failure as CommandError {
       throw CommandError(
         failure.message,
         advice: "reboot or stop the cluster's processes, delete that file, and restore again")
     }
   }
-
 }

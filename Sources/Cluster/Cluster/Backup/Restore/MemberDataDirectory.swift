@@ -59,9 +59,3 @@ extension ClusterDirectory {
     MemberDataDirectory(path: dataPath(of: member.name))
   }
 }
-
-extension ClusterPlan {
-  func hasMemberData(in directory: ClusterDirectory) -> Bool {
-    members.contains { directory.memberDataDirectory(of: $0).exists }
-  }
-}

@@ -44,15 +44,21 @@ extension Command {
       "rehearse", .boolean,
       help: "only test the backup in an isolated network, without changing this host or its cluster"
     )
-    VolumeRestore.declareFlags(in: &flags)
-    ClaimRestore.declareFlags(in: &flags)
+    flags.declare(
+      "volumes", .boolean, help: "also restore, on this host, the volumes whose nodes are lost")
+    flags.declare(
+      "volumes-only", .boolean, help: "restore only those volumes, in the running cluster")
+    flags.declare(
+      "claim", .repeated,
+      help: "replace only the data of this PVC, as NAMESPACE/NAME, in the running cluster")
+    flags.declare("node", .text, help: "node that gets the data of --claim (default: its node)")
     S3Flags.declare(in: &flags)
     return flags
   } runAsync: { values, loop in
     guard values.operands.count == 1 else { throw InvalidFlagError("expected one backup file") }
     let steps = StepPrinter()
     let directory = try ClusterDirectory(clusterPath(values))
-    let claims = try ClaimRestore(values)
+    let claims = try values.claimsToRestore()
     let source = try await UnverifiedBackupFile.open(
       values.operands[0], values: values, steps: steps, loop: loop)
     if values.boolean("rehearse") {
@@ -62,30 +68,76 @@ extension Command {
       return 0
     }
     let archive = try source.verify(steps: steps)
-    steps.printStep(
-      "backup",
-      "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
-    if let claims {
-      try await claims.run(from: archive, in: directory, loop: loop, steps: steps)
+    steps.printStep("backup", archive.manifest.verifiedText)
+    let (shell, isConfirmed) = (
+      HostShell(directory, loop: loop, steps: steps), values.boolean("yes")
+    )
+    guard claims.isEmpty else {
+      try await VolumeRestore(archive, on: shell, isConfirmed: isConfirmed)
+        .replace(claims, on: values.nonEmptyText("node"))
+      steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
       return 0
     }
-    let volumes = try VolumeRestore.readVolumeIndex(of: archive, ifSelectedBy: values)
-    let restore = ClusterRestore(
-      archive: archive, values: values, directory: directory, loop: loop, steps: steps)
-    restore.requiresNode = volumes?.volumes.isEmpty == false
-    let target = values.boolean("volumes-only") ? nil : try await restore.run()
+    let volumes = try values.volumesToRestore(from: archive)
+    // The restore of the cluster has a shell of its own, whose end releases the host's lock.
+    let restored =
+      values.boolean("volumes-only")
+      ? nil
+      : try await ClusterRestore.run(
+        archive, on: HostShell(directory, loop: loop, steps: steps), values: values,
+        requiresNode: volumes?.isEmpty == false)
     if let volumes {
-      let plan = try ClusterPlan.readExisting(in: directory)
-      try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
-        .run(volumes, from: archive, isConfirmed: values.boolean("yes"))
+      try await VolumeRestore(archive, on: shell, isConfirmed: isConfirmed).restoreLost(volumes)
     }
-    let isComplete = !restore.lacksHostData && (volumes == nil || archive.omittedVolumes == nil)
+    let isComplete =
+      restored?.lacksHostData != true && (volumes == nil || archive.omittedVolumes == nil)
     steps.printHeading(
       "Restored in \(formatSeconds(steps.elapsed)) s"
         + (isComplete ? "." : ", without the data that the warnings name."))
-    for line in target?.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
+    for line in restored?.target.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
     return isComplete ? 0 : 1
   }
+}
+
+extension FlagValues {
+  fileprivate func claimsToRestore() throws -> [ClaimName] {
+    let claims = try ClaimName.parse(repeatedValues("claim"))
+    if claims.isEmpty, source(of: "node") == .commandLine {
+      throw InvalidFlagError("--node requires --claim")
+    }
+    let others = ["volumes", "volumes-only", "rehearse"] + RestoredHostConfiguration.hostFlags
+    if !claims.isEmpty, let flag = others.first(where: { source(of: $0) == .commandLine }) {
+      throw InvalidFlagError("--claim cannot be combined with --\(flag)")
+    }
+    return claims
+  }
+
+  /// Returns nil unless a flag selects the volumes. Throws if the backup has none.
+  fileprivate func volumesToRestore(from archive: BackupArchive) throws -> [VolumeIndex.Volume]? {
+    guard boolean("volumes") || boolean("volumes-only") else {
+      if archive.hasVolumeIndex {
+        printError(
+          "Warning: the backup's volumes are not restored without --volumes; "
+            + "to restore them later, use --volumes-only")
+      }
+      return nil
+    }
+    guard let volumes = try CommandError.withContext("cannot restore volumes", archive.readVolumes)
+    else {
+      throw CommandError(
+        "cannot restore volumes: the backup \(archive.name) was taken without --volumes")
+    }
+    if let omitted = archive.omittedVolumes {
+      let source =
+        omitted.failure == nil ? "separately" : "from an earlier backup with --volumes-only"
+      printError("Warning: \(omitted.message(about: "the backup")); restore that data \(source)")
+    }
+    return volumes
+  }
+}
+
+extension BackupManifest {
+  var verifiedText: String { "verified; written on \(host) at \(created.rfc3339)" }
 }
 
 extension RestoredHostConfiguration {
@@ -108,9 +160,7 @@ extension RestoredHostConfiguration {
       lines += outdated.map { "  keelson addon enable \($0.name)" }
     }
     guard let hosts else { return lines }
-    let others = hosts.history.includingUnregisteredHosts(HostList()).hosts.filter {
-      $0.uid != hosts.localHost.uid
-    }
+    let others = hosts.history.knownHosts.filter { $0.uid != hosts.localHost.uid }
     let command = "  keelson up --server \(hosts.localHost.address)"
     let servers = others.filter(\.roles.isServer).map(\.name)
     if servers.isEmpty {

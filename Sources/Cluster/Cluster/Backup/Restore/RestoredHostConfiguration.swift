@@ -16,6 +16,8 @@ struct RestoredHostConfiguration {
   private(set) var oldHosts: [Host] = []
   private(set) var warnings: [String] = []
 
+  static let hostFlags = ["name", "address", "roles", "api-address", "overlay"]
+
   /// `existing` is the plan in the cluster directory, which must belong to the same cluster.
   init(
     _ archive: BackupArchive, existing: ClusterPlan?, isNewHost: Bool, values: FlagValues,
@@ -27,8 +29,7 @@ struct RestoredHostConfiguration {
       throw RestoreRejection.otherKind(isMultiHost: plan.membership != nil)
     }
     guard let membership = plan.membership else {
-      let hostFlags = ["name", "address", "roles", "api-address", "overlay"]
-      if let flag = hostFlags.first(where: values.isGiven) {
+      if let flag = Self.hostFlags.first(where: values.isGiven) {
         throw InvalidFlagError("--\(flag) applies only to the backup of a multi-host cluster")
       }
       return
@@ -47,7 +48,7 @@ struct RestoredHostConfiguration {
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
       : try RestoredHosts(existing: host, history: history, removesServers: isNewHost)
     self.hosts = hosts
-    oldHosts = history.includingUnregisteredHosts(HostList()).hosts.filter { $0.uid != host.uid }
+    oldHosts = history.knownHosts.filter { $0.uid != host.uid }
     var newMembership = try HostPreflight.detectHostMembership(of: hosts.localHost, in: plan)
     newMembership.updateAPISettings(api: membership.api)
     try chooseAPIAddress(&newMembership, values, isNewHost: isNewHost)
@@ -86,12 +87,10 @@ struct RestoredHostConfiguration {
   private static func readHostHistory(in archive: BackupArchive, of source: ClusterPlan)
     -> HostMembershipHistory
   {
-    func parseClusterFile(_ name: String) -> JSONValue? {
-      archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
-    }
-    var history = HostMembershipHistory(parseClusterFile("pki/host-history.json"))
+    var history = HostMembershipHistory(archive.clusterFiles["pki/host-history.json"]?.json)
     let servers =
-      HostList(parseClusterFile("servers.json")) ?? source.membership?.servers ?? HostList()
+      HostList(archive.clusterFiles["servers.json"]?.json) ?? source.membership?.servers
+      ?? HostList()
     history.addUnknownHosts(servers.hosts + [source.membership?.host].compactMap(\.self))
     return history
   }
@@ -101,7 +100,7 @@ struct RestoredHostConfiguration {
   private static func nodeWithVolumes(
     in directory: ClusterDirectory, among history: HostMembershipHistory
   ) -> String? {
-    history.includingUnregisteredHosts(HostList()).hosts.map(\.name).first { name in
+    history.knownHosts.map(\.name).first { name in
       let volumes = (try? Files.list(directory.nodePath(name) + "/volumes")) ?? []
       return volumes.contains { $0.hasPrefix(bytes: "pvc-") }
     }

@@ -11,11 +11,10 @@ struct StoreDataRestore {
   let directory: ClusterDirectory
   let steps: StepPrinter
 
-  private var existingKeyPath: String { "\(directory.path)/\(BackupFileRestorer.encryptionKey)" }
+  private static let keyEntry = "pki/store-encryption.key"
+  private var existingKey: String { "\(directory.path)/\(Self.keyEntry)" }
 
-  var isEncrypted: Bool {
-    Files.exists(existingKeyPath) || archive.clusterFiles[BackupFileRestorer.encryptionKey] != nil
-  }
+  var isEncrypted: Bool { Files.exists(existingKey) || archive.clusterFiles[Self.keyEntry] != nil }
 
   /// The space for the extracted snapshot and for each member's data, with a margin.
   var requiredBytes: UInt64 { archive.snapshotBytes * UInt64(plan.members.count + 1) + (64 << 20) }
@@ -26,8 +25,8 @@ struct StoreDataRestore {
     let temporaryKey = directory.run + "/restore.key"
     // If it cannot be removed, the next restore replaces it.
     defer { try? Files.removeTree(temporaryKey) }
-    var keyFile = Files.exists(existingKeyPath) ? existingKeyPath : nil
-    if keyFile == nil, let key = archive.clusterFiles[BackupFileRestorer.encryptionKey] {
+    var keyFile = Files.exists(existingKey) ? existingKey : nil
+    if keyFile == nil, let key = archive.clusterFiles[Self.keyEntry] {
       try Files.update(temporaryKey, to: key)
       keyFile = temporaryKey
     }
@@ -39,9 +38,9 @@ struct StoreDataRestore {
         snapshot: status.revision, created: archive.manifest.created, current: currentRevision,
         now: Machine.wallTime())
       for member in plan.members {
-        try Files.removeTree(directory.memberDataDirectory(of: member).stagingDirectory)
-        let flags = restoreFlags(of: member, increase: increase, keyFile: keyFile)
-        _ = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
+        try snapshot.restore(
+          member, of: plan, in: directory.memberDataDirectory(of: member).stagingDirectory,
+          keyFile: keyFile, flags: ["--bump-revision", "\(increase)"])
         steps.printStep(
           "member \(member.name)",
           "\(status.keys) keys of revision \(status.revision), "
@@ -59,41 +58,15 @@ struct StoreDataRestore {
 
   func replaceMemberData() throws {
     for member in plan.members {
-      if let previous = try directory.memberDataDirectory(of: member).moveAside() {
-        steps.printStep("previous data", previous)
-      }
-      try directory.memberDataDirectory(of: member).installStagedData()
+      let data = directory.memberDataDirectory(of: member)
+      if let previous = try data.moveAside() { steps.printStep("previous data", previous) }
+      try data.installStagedData()
     }
   }
 
-  private func restoreFlags(of member: ClusterPlan.Member, increase: Int64, keyFile: String?)
-    -> [String]
-  {
-    let address = plan.membership?.host.address ?? .loopback
-    let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
-    return [
-      "--data-dir", directory.memberDataDirectory(of: member).stagingDirectory, "--name",
-      member.name,
-      "--initial-advertise-peer-urls", member.peerURL(at: address),
-      "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
-      "--bump-revision", "\(increase)",
-    ] + (keyFile.map { ["--encryption-key-file", $0] } ?? [])
-  }
-
-  /// Returns the snapshot in an unlinked file. The snapshot of an encrypted store is never written
-  /// to disk.
   private func extractSnapshot() throws -> FileDescriptor {
-    if isEncrypted {
-      var contents = ByteBuffer()
-      try archive.readEntries(prefix: BackupFormat.snapshotPath) { event in
-        if case .contents(let bytes) = event { contents.write(bytes) }
-      }
-      return try Files.makeSealedExecutable(contents.take(), named: "snapshot")
-    }
-    let path = directory.run + "/restore.db"
     do {
-      let file = try Files.open(path, [.read, .write, .create, .truncate], mode: 0o600)
-      try Files.remove(path)
+      let file = try Files.makeSnapshotFile(directory.run + "/restore.db", isEncrypted: isEncrypted)
       try archive.readEntries(prefix: BackupFormat.snapshotPath) { event in
         if case .contents(let bytes) = event { try file.write(bytes) }
       }
@@ -101,5 +74,36 @@ struct StoreDataRestore {
     } catch let error as Errno {
       throw CommandError("cannot extract the store snapshot to \(directory.run): \(error)")
     }
+  }
+}
+
+extension Files {
+  /// Returns an unlinked file. The snapshot of an encrypted store is never written to disk.
+  static func makeSnapshotFile(_ path: String, isEncrypted: Bool) throws(Errno) -> FileDescriptor {
+    if isEncrypted { return try makeMemoryFile(named: "snapshot") }
+    let file = try open(path, [.read, .write, .create, .truncate], mode: 0o600)
+    try remove(path)
+    return file
+  }
+}
+
+extension BackupFile {
+  /// Builds a member's data in `path`, in place of what an interrupted attempt has left there.
+  /// Returns the number of keys.
+  @discardableResult func restore(
+    _ member: ClusterPlan.Member, of plan: ClusterPlan, in path: String, keyFile: String?,
+    flags: [String] = []
+  ) throws -> Int {
+    let address = plan.membership?.host.address ?? .loopback
+    let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
+    var flags =
+      flags + [
+        "--data-dir", path, "--name", member.name,
+        "--initial-advertise-peer-urls", member.peerURL(at: address),
+        "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
+      ]
+    if let keyFile { flags += ["--encryption-key-file", keyFile] }
+    try Files.removeTree(path)
+    return try BackupRestore(BackupRestore.flags.parse(flags)).run(from: self).keys
   }
 }

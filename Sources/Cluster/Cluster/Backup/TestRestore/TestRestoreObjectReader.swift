@@ -9,8 +9,8 @@ import Transport
 /// Reads all stored objects through the temporary API server of `keelson restore --rehearse`.
 struct TestRestoreObjectReader {
   private(set) var count = 0
-  /// The claims, as `NAMESPACE/NAME`, by the name of their PersistentVolume.
-  private(set) var claims: [String: String] = [:]
+  /// The bound claims, as `NAMESPACE/NAME`, and their PersistentVolumes.
+  private(set) var claims: [(name: String, volume: String)] = []
   /// The custom resources that cannot be read without pods.
   private(set) var skipped: [String] = []
   private let probe: ReadinessProbe
@@ -19,7 +19,7 @@ struct TestRestoreObjectReader {
   private static let pageSize = 200
   /// The API groups to skip. `metrics.k8s.io` stores nothing, and `events.k8s.io` serves the same
   /// Events as the core group.
-  private static let derivedGroups: Set<String> = ["metrics.k8s.io", "events.k8s.io"]
+  private static let derivedGroups = ["metrics.k8s.io", "events.k8s.io"]
 
   init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) throws {
     guard let server = plan.apiServers.first else {
@@ -30,31 +30,25 @@ struct TestRestoreObjectReader {
   }
 
   mutating func readAll() async throws {
-    var (excluded, definitions) = (Self.derivedGroups, [JSONValue]())
-    try await listObjects("/apis/apiregistration.k8s.io/v1/apiservices") {
-      if $0["spec"]?["service"]?.object != nil {
-        excluded.insert($0["spec"]?["group"]?.string ?? "")
-      }
+    let aggregated = try await list("/apis/apiregistration.k8s.io/v1/apiservices") {
+      $0["spec"]?["service"]?.object == nil ? nil : $0["spec"]?["group"]?.string
     }
-    try await listObjects("/apis/apiextensions.k8s.io/v1/customresourcedefinitions") {
-      definitions.append($0)
+    let definitions = try await list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions") {
+      $0
     }
     for definition in definitions { try await readCustomResources(definition) }
     let custom = Set(definitions.compactMap { $0["metadata"]?["name"]?.string })
     try await readResources(group: "", at: "/api/v1", except: custom)
     for group in try await getJSON("/apis")["groups"]?.array ?? [] {
-      guard let name = group["name"]?.string, !excluded.contains(name),
+      guard let name = group["name"]?.string, !(Self.derivedGroups + aggregated).contains(name),
         let version = group["preferredVersion"]?["groupVersion"]?.string
       else { continue }
       try await readResources(group: name, at: "/apis/" + version, except: custom)
     }
-    var claims: [String: String] = [:]
-    try await listObjects("/api/v1/persistentvolumeclaims") { claim in
-      guard let volume = claim["spec"]?["volumeName"]?.string else { return }
-      claims[volume] = ["namespace", "name"].compactMap { claim["metadata"]?[$0]?.string }.joined(
-        separator: "/")
+    claims = try await list("/api/v1/persistentvolumeclaims") { claim in
+      let name = ["namespace", "name"].compactMap { claim["metadata"]?[$0]?.string }
+      return claim["spec"]?["volumeName"]?.string.map { (name.joined(separator: "/"), $0) }
     }
-    self.claims = claims
     let unreadable = try await probe.readFaultMetrics(of: server).unreadableKeys
     guard unreadable == 0 else {
       throw CommandError("the API server cannot decode \(unreadable) of the stored keys")
@@ -69,7 +63,7 @@ struct TestRestoreObjectReader {
       guard let name = resource["name"]?.string, !name.contains(byte: "/"),
         resource["verbs"]?.array?.contains("watch") == true, !custom.contains("\(name).\(group)")
       else { continue }
-      count += try await listObjects("\(path)/\(name)")
+      count += try await list("\(path)/\(name)") { _ in true }.count
     }
   }
 
@@ -83,37 +77,28 @@ struct TestRestoreObjectReader {
       let plural = spec?["names"]?["plural"]?.string
     else { return }
     do {
-      count += try await listObjects("/apis/\(group)/\(version)/\(plural)")
+      count += try await list("/apis/\(group)/\(version)/\(plural)") { _ in true }.count
     } catch is CommandError where spec?["conversion"]?["strategy"] == "Webhook" {
       skipped.append("\(plural).\(group)")
     }
   }
 
-  /// Returns the number of objects.
-  @discardableResult private func listObjects(
-    _ path: String, each body: (JSONValue) -> Void = { _ in }
-  ) async throws -> Int {
-    var (count, token) = (0, "")
+  /// Reads a collection page by page, and keeps only what `extract` returns.
+  private func list<Value>(_ path: String, extract: (JSONValue) -> Value?) async throws -> [Value] {
+    var (values, token): ([Value], String) = ([], "")
     repeat {
       let page = try await getJSON(path, query: "?limit=\(Self.pageSize)&continue=\(token)")
-      for item in page["items"]?.array ?? [] {
-        count += 1
-        body(item)
-      }
+      values += (page["items"]?.array ?? []).compactMap(extract)
       token = page["metadata"]?["continue"]?.string ?? ""
     } while !token.isEmpty
-    return count
+    return values
   }
 
   private func getJSON(_ path: String, query: String = "") async throws -> JSONValue {
     let response = try await probe.http.send(
       "GET", URL(server.url + path + query), timeout: .seconds(120))
-    let body = try? JSONValue(parsing: response.body)
-    guard response.status == .ok, let body else {
-      throw CommandError(
-        "cannot read \(path): "
-          + (body?["message"]?.string ?? "HTTP status \(response.status.rawValue)"))
-    }
-    return body
+    if response.status == .ok, let body = response.body.json { return body }
+    let reason = response.body.json?["message"]?.string ?? "HTTP status \(response.status.rawValue)"
+    throw CommandError("cannot read \(path): \(reason)")
   }
 }

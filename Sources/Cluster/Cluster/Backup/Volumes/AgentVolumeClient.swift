@@ -12,17 +12,17 @@ import Transport
 
 /// A client that copies volumes from and to one node agent, with the API server's kubelet client
 /// certificate. Every call blocks, so a slow disk slows the transfer down.
-struct AgentVolumeClient: VolumeBackupSource {
+struct AgentVolumeClient {
   private let loop: EventLoop
   private let client: HTTPClient
   private let server: HTTPClient.Server
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// The timeout allows for the node to make its local copy, or to wait for another host's backup.
+  /// The timeout allows for the node to make its local copy.
   private static let copyTimeout = Duration.seconds(3600)
 
-  private final class ResponseEventBuffer {
+  private final class Response {
     var events = Deque<HTTPStreamEvent>()
   }
 
@@ -46,52 +46,49 @@ struct AgentVolumeClient: VolumeBackupSource {
     _ = try nextEvent(of: response, within: Self.responseTimeout)
   }
 
+  /// Passes a tar archive of the volume to `write`. Returns the volumes in the archive, which also
+  /// has those that share a pod with this one.
   func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
-    let deadline = Machine.now() + Self.copyTimeout
-    while true {
-      let (response, connection) = startRequest("POST", "/volumes/" + volume)
-      defer { connection.cancel() }
-      while !loop.run(atMost: .seconds(2), until: { !response.events.isEmpty }) {
-        try checkHealth()
-      }
-      guard case .head(let status, let fields) = try nextEvent(of: response, within: .zero) else {
-        preconditionFailure("a response begins with its head")
-      }
-      if status == .ok, let names = fields["keelson-volumes"] {
-        while case .body(let part) = try nextEvent(of: response, within: Self.stallTimeout) {
-          try write(part)
-        }
-        return names.text.split(byte: ",").map(String.init)
-      }
-      guard status == .tooManyRequests, Machine.now() < deadline else {
-        throw try readError(status, response)
-      }
-      _ = loop.run(atMost: .seconds(1)) { false }
+    let (response, connection) = startRequest("POST", "/volumes/" + volume)
+    defer { connection.cancel() }
+    while !loop.run(atMost: .seconds(2), until: { !response.events.isEmpty }) { try checkHealth() }
+    guard case .head(let status, let fields) = try nextEvent(of: response, within: .zero) else {
+      preconditionFailure("a response begins with its head")
     }
+    if status == .ok, let names = fields["keelson-volumes"] {
+      while case .body(let part) = try nextEvent(of: response, within: Self.stallTimeout) {
+        try write(part)
+      }
+      return names.text.split(byte: ",").map(String.init)
+    }
+    var body = ByteBuffer()
+    while body.count < 1000,
+      case .body(let part) = try nextEvent(of: response, within: Self.responseTimeout)
+    {
+      body.write(part)
+    }
+    let error = Self.commandError(status, body: body.take())
+    throw status == .tooManyRequests ? NodeBusyError(error.message) : error
   }
 
   /// Sends one of the node agent's requests that replace a volume, and returns the response.
-  @discardableResult
   func send(_ action: String, volume: String, _ parameters: [String: String], body: Bytes = Bytes())
-    throws -> JSONValue?
+    throws -> JSONValue
   {
     var query = URLQuery()
     for (name, value) in parameters { query.append(name, value) }
-    let result = Guarded<HTTPClient.Outcome?>(nil)
+    var outcome: HTTPClient.Outcome?
     let request = HTTPClient.Request(
       "POST", "/volumes/\(volume)/\(action)\(query.encoded)", body: body)
     client.send(request, to: server, timeout: body.isEmpty ? .seconds(86_400) : Self.copyTimeout) {
-      outcome in result.withLock { $0 = outcome }
+      outcome = $0
     }
-    while !loop.run(atMost: Self.responseTimeout, until: { result.withLock { $0 != nil } }) {
-      try checkHealth()
+    while !loop.run(atMost: Self.responseTimeout, until: { outcome != nil }) { try checkHealth() }
+    let response = try (outcome ?? .failure(.timedOut)).mapError(Self.commandError).get()
+    guard response.status == .ok else {
+      throw Self.commandError(response.status, body: response.body)
     }
-    switch result.withLock({ $0 }) ?? .failure(.timedOut) {
-    case .success(let response) where response.status == .ok:
-      return try? JSONValue(parsing: response.body)
-    case .success(let response): throw Self.commandError(response.status, body: response.body)
-    case .failure(let error): throw Self.commandError(error)
-    }
+    return response.body.json ?? .null
   }
 
   private static func commandError(_ error: HTTPClientError) -> CommandError {
@@ -104,31 +101,15 @@ struct AgentVolumeClient: VolumeBackupSource {
     return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
   }
 
-  private func readError(_ status: StatusCode, _ response: ResponseEventBuffer) throws
-    -> CommandError
-  {
-    var body = ByteBuffer()
-    while body.count < 1000,
-      case .body(let part) = try nextEvent(of: response, within: Self.responseTimeout)
-    {
-      body.write(part)
-    }
-    return Self.commandError(status, body: body.take())
-  }
-
-  private func startRequest(_ method: Bytes, _ target: String) -> (
-    ResponseEventBuffer, HTTPConnection
-  ) {
-    let response = ResponseEventBuffer()
-    let connection = client.stream(.init(method, target), to: server, headTimeout: Self.copyTimeout)
-    {
+  private func startRequest(_ method: Bytes, _ target: String) -> (Response, HTTPConnection) {
+    let (request, response) = (HTTPClient.Request(method, target), Response())
+    let connection = client.stream(request, to: server, headTimeout: Self.copyTimeout) {
       response.events.append($0)
     }
     return (response, connection)
   }
 
-  private func nextEvent(of response: ResponseEventBuffer, within timeout: Duration) throws
-    -> HTTPStreamEvent
+  private func nextEvent(of response: Response, within timeout: Duration) throws -> HTTPStreamEvent
   {
     _ = loop.run(atMost: timeout) { !response.events.isEmpty }
     let event = response.events.popFirst() ?? .failed(.timedOut)

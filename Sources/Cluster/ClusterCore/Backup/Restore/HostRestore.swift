@@ -96,23 +96,18 @@ public struct HostRestore: Sendable {
     ]
     let writeTable = HostProcesses.writeFiles { table in
       table.rows.removeAll { $0.name != member.name }
-      for (index, flag) in table.rows[0].arguments.dropLast().enumerated() {
-        if let url = urls[flag] { table.rows[0].arguments[index + 1] = url }
-      }
+      table.rows[0].replaceFlags(urls)
     }
-    let stop = HostStep.process(.read([ProcessTable.supervisorName])).then { host in
-      [
-        .process(.terminate(host.running([ProcessTable.supervisorName]), grace: .seconds(5))),
-        HostStep.process(.read([member.name])).then {
-          .process(.terminate($0.running([member.name]), grace: .seconds(10)))
-        },
-      ]
+    func stop(_ name: String, grace: Duration) -> HostStep {
+      HostStep.process(.read([name])).then {
+        .process(.terminate($0.running([name]), grace: grace))
+      }
     }
     return [
       HostCertificates(plan).prepare(), writeTable, HostProcesses(plan).startSupervisor(),
       HostReadiness(plan).awaitProcess(member.name),
       .withStore(of: plan, [Self.updateRecords(hosts), Self.deleteOrphanedPods, Self.updateCAs]),
-      stop,
+      stop(ProcessTable.supervisorName, grace: .seconds(5)), stop(member.name, grace: .seconds(10)),
     ]
   }
 

@@ -131,13 +131,10 @@ enum RestoreNotice {
     let findNode = HostStep.store(.readRecords).then { host in
       host.isAlive = false
       return .forEach(host.records.hostList.hosts.filter { $0.roles.contains(.node) }) { node in
-        .decide {
-          .when(
-            !$0.isAlive,
-            HostStep.read(key: NodeStoreKeys(node: node.name).heartbeat).check {
-              $0.isAlive = !$0.store.range.kvs.isEmpty
-            })
+        let check = HostStep.read(key: NodeStoreKeys(node: node.name).heartbeat).check {
+          $0.isAlive = !$0.store.range.kvs.isEmpty
         }
+        return .decide { .when(!$0.isAlive, check) }
       }
     }
     // Only the local member counts. If the restore ran on another host of this cluster, that

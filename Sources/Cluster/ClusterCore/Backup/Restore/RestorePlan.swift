@@ -26,6 +26,10 @@ public struct RestoreObservedState: Hashable, Sendable {
 
   /// Whether the host was not part of the cluster before the first attempt of this restore.
   public var isNewHost: Bool { existingCluster == nil || journal?.isNewHost == true }
+
+  public func requireSameCluster() throws(RestoreRejection) {
+    if let existingCluster, existingCluster != manifest.cluster { throw .otherCluster }
+  }
 }
 
 /// One action of `keelson restore`. Each can be interrupted and repeated.
@@ -54,7 +58,7 @@ public enum RestorePlan {
     -> [RestoreStep]
   {
     let manifest = observed.manifest
-    if let existing = observed.existingCluster, existing != manifest.cluster { throw .otherCluster }
+    try observed.requireSameCluster()
     guard observed.now.milliseconds >= manifest.created.milliseconds - clockSkewMax.milliseconds
     else { throw .clockIsBehind(created: manifest.created) }
     let isRepeated =

@@ -34,7 +34,7 @@ public struct RestoredHosts: Hashable, Sendable {
     throws(RestoreRejection)
   {
     guard !history.removed.contains(host.uid) else { throw .hostWasRemoved(host.name) }
-    let others = history.includingUnregisteredHosts(HostList()).hosts.filter { $0.uid != host.uid }
+    let others = history.knownHosts.filter { $0.uid != host.uid }
     try Self.checkConflicts(of: host, with: others.filter { !removesServers || !$0.roles.isServer })
     self.init(localHost: host, history: history, removesServers: removesServers)
   }
@@ -44,7 +44,7 @@ public struct RestoredHosts: Hashable, Sendable {
     serving.isServing = true
     (self.localHost, self.history) = (serving, history)
     // Repeat, because removing a host can reveal an earlier host with the same name in the history.
-    while case let removed = self.history.includingUnregisteredHosts(HostList()).hosts.filter({
+    while case let removed = self.history.knownHosts.filter({
       $0.uid != localHost.uid && ($0.name == localHost.name || removesServers && $0.roles.isServer)
     }), !removed.isEmpty {
       self.history.recordHosts(HostList(), removed: Set(removed.map(\.uid)))
@@ -74,6 +74,9 @@ public struct RestoredHosts: Hashable, Sendable {
 }
 
 extension HostMembershipHistory {
+  /// The hosts that have not been removed.
+  public var knownHosts: [Host] { includingUnregisteredHosts(HostList()).hosts }
+
   /// Marks `uids` as removed, and adds the hosts whose names are not known yet.
   public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
     recordHosts(HostList(), removed: uids)
@@ -86,6 +89,6 @@ extension HostMembershipHistory {
   /// history.
   public mutating func addUnknownHosts(_ hosts: [Host], backup: HostMembershipHistory) {
     addUnknownHosts(hosts, removed: backup.removed)
-    addUnknownHosts(backup.includingUnregisteredHosts(HostList()).hosts)
+    addUnknownHosts(backup.knownHosts)
   }
 }

@@ -4,17 +4,11 @@ import CommandKit
 import Linux
 import NodeAgent
 
-/// The check that tar can read every volume that a backup lists. It extracts nothing.
-struct TestRestoreVolumeCheck {
-  let archive: BackupArchive
-  let steps: StepPrinter
-
-  /// Returns the names of the volumes.
+extension TestRestore {
+  /// Checks that tar can read every volume that the backup lists, and returns their names. It
+  /// extracts nothing.
   func verifyVolumes() throws -> Set<String> {
-    guard archive.entries.contains(where: { $0.path == VolumeBackup.indexPath }) else { return [] }
-    guard let volumes = archive.volumeIndex?.volumes else {
-      throw CommandError("\(VolumeBackup.indexPath) in \(archive.name) is invalid")
-    }
+    guard let volumes = try archive.readVolumes() else { return [] }
     var pending = Dictionary(grouping: volumes) { VolumeBackup.path(ofPart: $0.part) }
     var listing: TarListProcess?
     try archive.readEntries(prefix: BackupFormat.volumesPrefix) { event in

@@ -1,16 +1,16 @@
 import Base
-import ClusterCore
-import CommandKit
+import Objects
 
-/// The namespace and the name of a PersistentVolumeClaim, as a command's argument gives them.
-struct ClaimName: Hashable, CustomStringConvertible {
+/// The namespace and the name of a PersistentVolumeClaim.
+public struct ClaimName: Hashable, Sendable, CustomStringConvertible {
   let namespace: String
   let name: String
 
-  var description: String { "\(namespace)/\(name)" }
+  public var description: String { "\(namespace)/\(name)" }
+  var key: ObjectKey { ObjectKey(.persistentVolumeClaim, namespace: namespace, name: name) }
 
   /// Parses `NAMESPACE/NAME`, without duplicates.
-  static func parse(_ arguments: [String]) throws -> [ClaimName] {
+  public static func parse(_ arguments: [String]) throws -> [ClaimName] {
     try Set(arguments).sorted().map { argument in
       let parts = argument.split(byte: "/", omittingEmptySubsequences: false)
       guard parts.count == 2, !parts.contains("") else {

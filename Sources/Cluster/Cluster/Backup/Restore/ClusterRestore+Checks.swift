@@ -8,11 +8,7 @@ import Netlink
 import NetworkModel
 
 /// The checks of the host and its network that run before a restore changes anything.
-struct RestorePreflight {
-  let archive: BackupArchive
-  let target: RestoredHostConfiguration
-  let directory: ClusterDirectory
-
+extension ClusterRestore {
   private static let probedAddressesMax = 1024
 
   func checkHost() throws {
@@ -25,10 +21,9 @@ struct RestorePreflight {
     }
     guard !routedNodes.isEmpty else { return }
     printError(
-      "Warning: pods on this host cannot reach pods on \(routedNodes.map(\.name).joined(separator: ", "))"
+      "Warning: pods on this host cannot reach pods on \(routedNodes.map(\.name).commaSeparated)"
         + ", because a router is between them; move each of these nodes to this subnet, restore with "
-        + "--overlay, or run "
-        + "'keelson hosts remove NAME' if it is lost")
+        + "--overlay, or run 'keelson hosts remove NAME' if it is lost")
   }
 
   /// Throws if a file that a flag names is missing, because its component would fail to start.
@@ -74,20 +69,15 @@ struct RestorePreflight {
 
   /// Returns the servers that the restore replaces and that still accept TCP connections.
   func respondingHosts(isNewHost: Bool) -> [String] {
-    var responding: Set<String> = []
-    for host in target.oldHosts where host.address != target.hosts?.localHost.address {
-      let port: UInt16? =
-        host.roles.contains(.store)
-        ? ClusterPlan.Member(of: host).peerPort
-        : isNewHost && host.roles.isServer ? HostMembership.apiPort : nil
+    let responding = target.oldHosts.filter { host in
+      let hasMember = host.roles.contains(.store)
+      guard host.address != target.hosts?.localHost.address,
+        hasMember || isNewHost && host.roles.isServer
+      else { return false }
+      let port = hasMember ? ClusterPlan.Member(of: host).peerPort : HostMembership.apiPort
       // The time is long enough for one retransmission of the first packet.
-      if let port,
-        (try? Socket.connect(to: host.address, port: port, within: .milliseconds(1500))) != nil
-      {
-        responding.insert("\(host.name) (\(host.address))")
-      }
+      return (try? Socket.connect(to: host.address, port: port, within: .milliseconds(1500))) != nil
     }
-    return responding.sorted()
+    return responding.map { "\($0.name) (\($0.address))" }.sorted()
   }
-
 }
