@@ -140,25 +140,24 @@ extension HostStep {
     }
   }
 
+  static func awaitLock(_ lock: HostLock, within timeout: Duration, orElse expiry: HostStep = [])
+    -> HostStep
+  {
+    file(.lock(lock)).repeating(within: timeout, orElse: expiry) { $0.locks.contains(lock) }
+  }
+
   /// Waits for the current replacement of a process, so that it is not seen as stopped, and delays
   /// the next one until the task ends.
   public static func awaitReplacement(within timeout: Duration) -> HostStep {
-    HostStep.file(.lock(.observation)).repeating(within: timeout) {
-      $0.locks.contains(.observation) ? nil : ""
-    } orElse: { _ in
-      []
-    }
+    awaitLock(.observation, within: timeout)
   }
 
   public static func withReplacementLock(_ step: HostStep) -> HostStep {
-    let lock = HostStep.file(.lock(.replacement)).repeating(within: .seconds(300)) {
-      $0.locks.contains(.replacement) ? nil : ""
-    } orElse: { _ in
-      throw CommandError(
-        "another operation, such as an upgrade, is restarting the components on this host; "
-          + "timed out after waiting 5 minutes for it to finish",
-        advice: "run the command again later")
-    }
+    let timeout = CommandError(
+      "another operation, such as an upgrade, is restarting the components on this host; "
+        + "timed out after waiting 5 minutes for it to finish",
+      advice: "run the command again later")
+    let lock = awaitLock(.replacement, within: .seconds(300), orElse: .fail(timeout))
     return [lock, step.finally(.file(.unlock(.replacement)))]
   }
 }

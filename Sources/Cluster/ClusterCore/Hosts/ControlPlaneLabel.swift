@@ -9,14 +9,14 @@ enum ControlPlaneLabel {
   /// Waits for the Node, and adds the label if it is missing.
   static func add(toNode name: String) -> HostStep {
     let node = ObjectKey(.node, name: name)
+    let timeout = CommandError(
+      "timed out waiting for the Node \(name) to be registered",
+      advice: "run 'keelson up' on this host to finish the setup")
     // Wait for the Node's first status update, because an earlier write would conflict with it.
-    let registration = HostStep.store(.readObjects([node])).repeating(within: .seconds(20)) {
-      $0.store.objects[node]?.json["status"]?["addresses"] == nil ? "" : nil
-    } orElse: { _ in
-      throw CommandError(
-        "timed out waiting for the Node \(name) to be registered",
-        advice: "run 'keelson up' on this host to finish the setup")
-    }
+    let registration = HostStep.store(.readObjects([node]))
+      .repeating(within: .seconds(20), orElse: .fail(timeout)) {
+        $0.store.objects[node]?.json["status"]?["addresses"] != nil
+      }
     return registration.then {
       .when($0.store.objects[node]?.meta.labels[key] == nil, set("", on: name))
     }

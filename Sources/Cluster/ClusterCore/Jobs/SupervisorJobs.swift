@@ -10,11 +10,9 @@ public enum SupervisorJobs {
 
   /// Takes the supervisor's lock, which commands briefly share to check for a supervisor.
   public static var acquireLock: HostStep {
-    HostStep.process(.lockSupervisor).repeating(within: .seconds(10), every: .milliseconds(5)) {
-      $0.isSupervised ? nil : ""
-    } orElse: { _ in
-      throw AlreadyRunning()
-    }
+    HostStep.process(.lockSupervisor).repeating(
+      within: .seconds(10), every: .milliseconds(5), orElse: .fail(AlreadyRunning())
+    ) { $0.isSupervised }
   }
 
   /// Waits for processes that have received SIGSTOP, and leaves the late ones in
@@ -23,9 +21,7 @@ public enum SupervisorJobs {
   public static func awaitPause(of processes: [HostProcess]) -> HostStep {
     HostStep.process(.readUnpaused(processes))
       .repeating(within: .milliseconds(50), every: .milliseconds(1)) {
-        $0.remainingProcesses.isEmpty ? nil : ""
-      } orElse: { _ in
-        []
+        $0.remainingProcesses.isEmpty
       }
   }
 

@@ -21,11 +21,7 @@ public struct HostStop: Sendable {
       } ?? []
     }
     // A removed host stops by itself, possibly while the user resets it.
-    let lock = HostStep.file(.lock(.stop)).repeating(within: .seconds(60)) {
-      $0.locks.contains(.stop) ? nil : ""
-    } orElse: { _ in
-      []
-    }
+    let lock = HostStep.awaitLock(.stop, within: .seconds(60))
     return [
       lock.ignoringErrors, supervisor, .when(plan.allowsSidecars, removeSidecars()),
       .when(!plan.isStoreOnly, processes),
@@ -81,7 +77,7 @@ public struct HostStop: Sendable {
           !plan.members.isEmpty, stop("members", plan.members.map(\.name), grace: .seconds(10))),
         .file(.remove(pidFiles)), .when(!plan.isStoreOnly, releaseNodes),
         .when(plan.network.isOn, network),
-        HostStep.network(.removeFirewallRules(plan)).withContext(
+        HostStep.network(.removeFirewallRules).withContext(
           "cannot remove the cluster's rules from the host firewall",
           advice: "fix the error, then run 'keelson down' again to finish the cleanup"),
         .file(.unlock(.stop)),

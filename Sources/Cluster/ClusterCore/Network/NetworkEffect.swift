@@ -32,7 +32,7 @@ public enum NetworkEffect: Sendable {
   case removePodRoutes(ClusterPlan)
   case releaseAPIAddress(HostMembership)
   case updateFirewall(ClusterPlan, isQuiet: Bool = false)
-  case removeFirewallRules(ClusterPlan)
+  case removeFirewallRules
 }
 
 extension HostState {

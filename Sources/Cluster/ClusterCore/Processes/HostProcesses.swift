@@ -150,11 +150,10 @@ public struct HostProcesses: Sendable {
       let observe: HostStep = [
         .process(.checkSupervisor), .process(.read([ProcessTable.supervisorName])),
       ]
-      let wait = observe.repeating(within: .seconds(10)) {
-        $0.supervisor == nil ? "" : nil
-      } orElse: { _ in
-        throw CommandError(
-          "timed out waiting for the cluster supervisor to start", advice: "see \(log)")
+      let timeout = CommandError(
+        "timed out waiting for the cluster supervisor to start", advice: "see \(log)")
+      let wait = observe.repeating(within: .seconds(10), orElse: .fail(timeout)) {
+        $0.supervisor != nil
       }
       return [
         .process(.startSupervisor(arguments: skipsSync ? lastSync?.arguments ?? [] : [])),
@@ -229,11 +228,8 @@ public struct HostProcesses: Sendable {
   ) -> HostStep {
     let ready = HostReadiness(plan).awaitProcess(row.name)
     @Sendable func awaitExit(within timeout: Duration, orElse: HostStep) -> HostStep {
-      HostStep.process(.find(old)).repeating(within: timeout, every: .milliseconds(20)) {
-        $0.isAlive ? "" : nil
-      } orElse: { _ in
-        orElse
-      }
+      HostStep.process(.find(old))
+        .repeating(within: timeout, every: .milliseconds(20), orElse: orElse) { !$0.isAlive }
     }
     let restart: HostStep = [
       Self.markRestart(of: row.name), .process(.signal(old, .terminate)),

@@ -88,6 +88,18 @@ extension HostStep {
     return .decide { round(until: $0.clock.instant + timeout) }
   }
 
+  /// Repeats this step until the condition holds, and runs `expiry` if it does not within `timeout`.
+  func repeating(
+    within timeout: Duration, every interval: Duration = .milliseconds(25),
+    orElse expiry: HostStep = [], until isDone: @escaping @Sendable (HostState) -> Bool
+  ) -> HostStep {
+    repeating(within: timeout, every: interval) {
+      isDone($0) ? nil : ""
+    } orElse: { _ in
+      expiry
+    }
+  }
+
   /// Repeats this step while it fails with an error that `isTemporary` accepts. After `timeout`,
   /// the last error is thrown.
   public func retrying(

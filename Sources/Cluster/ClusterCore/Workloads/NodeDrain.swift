@@ -23,7 +23,7 @@ public struct NodeDrain: Sendable {
     [
       .get(path) { .when($0.at("spec", "unschedulable") != true, setCordon(true)) },
       evictPods(includingUnmanaged: false, within: timeout, advice: "the host was not rebooted")
-        .recovering { error in uncordon.ignoringErrors.check { _ in throw error } },
+        .recovering { [uncordon.ignoringErrors, .fail($0)] },
     ]
   }
 

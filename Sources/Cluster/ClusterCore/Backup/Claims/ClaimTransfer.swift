@@ -158,9 +158,7 @@ public struct ClaimTransfer: Sendable {
     let warning = HostStep.warn(
       "pods that use these PVCs may stay Pending until this command succeeds")
     let unblock = unblockScheduling(onlyOwn: true).recovering { _ in warning }
-    return steps.recovering { error in
-      HostStep.decide { $0.recovery.mayBeMixed ? warning : unblock }.check { _ in throw error }
-    }
+    return steps.recovering { [.decide { $0.recovery.mayBeMixed ? warning : unblock }, .fail($0)] }
   }
 
   /// Deletes the pods, and waits until their nodes have stopped them.
