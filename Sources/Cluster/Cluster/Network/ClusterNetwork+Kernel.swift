@@ -47,7 +47,7 @@ extension ClusterNetwork {
     }
     try bridge.removeFromHostFilter()
     // The host filter has files, which would outlast the namespace.
-    for site in mounted { try site.enter(ProxyKernelWriter.removeFromHostFilter) }
+    for site in mounted { try site.enter { try ProxyKernelWriter.removeFromHostFilter() } }
     for path in networkNamespaces.compactMap(\.namespace) { try Mounts.removeTree(path) }
     try Mounts.removeTree(directory.hostNamespace)
   }

@@ -77,13 +77,13 @@ final class PodNetworkCheck {
   }
 
   func removePods() throws {
-    for (site, pods) in networks { try site.enter(pods.removeAllPods) }
+    for (site, pods) in networks { try site.enter { try pods.removeAllPods() } }
   }
 
   private func addPod(on round: NetworkTestRound) throws -> TestPod {
     do {
       if let (site, pods) = networks.last, site.index == round.site.index {
-        return try site.enter(pods.addPod)
+        return try site.enter { try pods.addPod() }
       }
       // Use the upper half of the range. After a restart, NetworkPolicies may still apply to the
       // old addresses of pods, which are usually in the lower half.
@@ -91,10 +91,10 @@ final class PodNetworkCheck {
       let range = settings.podRange
       settings.podRange = range.subnet(1, prefixLength: range.prefixLength + 1) ?? range
       let path = "\(directory.run)/network-check-\(round.site.index)"
-      try round.site.enter(TestPodNetwork(settings, directory: path).removeAllPods)
+      try round.site.enter { try TestPodNetwork(settings, directory: path).removeAllPods() }
       let pods = TestPodNetwork(settings, directory: path)
       networks.append((round.site, pods))
-      return try round.site.enter(pods.addPod)
+      return try round.site.enter { try pods.addPod() }
     } catch let failure as HostOperationError {
       throw CommandError(
         "cannot create a test pod to check the pod network: \(failure)",
