@@ -52,6 +52,8 @@ struct SimulatedStore {
       return switch compare.targetUnion {
       case .modRevision(let limit)? where compare.result == .less:
         found.allSatisfy { $0.modRevision < limit }
+      case .modRevision(let limit)? where compare.result == .greater:
+        found.first?.modRevision ?? 0 > limit
       case .modRevision(let expected)?: found.first?.modRevision ?? 0 == expected
       case .value(let expected)?: found.first?.value == expected
       default: false
