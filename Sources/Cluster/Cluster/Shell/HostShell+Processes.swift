@@ -13,14 +13,7 @@ extension HostShell {
     case .read(let names):
       state.isSupervised = try system.isSupervised()
       for name in names { state.processes[name] = try system.process(name).map(HostProcess.init) }
-    case .inspect(let table):
-      state.isSupervised = try system.isSupervised()
-      let programs = table.rows.map { ($0.name, $0.command[0]) }
-      for (name, program) in [(ProcessTable.supervisorName, state.system.executable)] + programs {
-        state.processes[name] = try system.process(name).flatMap {
-          try HostProcess(inspecting: $0, expecting: program)
-        }
-      }
+    case .inspect(let table): try inspect(table, system, &state)
     case .find(let process): state.isAlive = try process.status?.isZombie == false
     case .readPredecessors(let names):
       state.remainingProcesses = try names.compactMap(system.processBeingReplaced).map(
@@ -78,6 +71,18 @@ extension HostShell {
     case .cancelPodShutdown(let nodes):
       for files in nodes.map(shutdownFiles)
       where (try? files.activeRequest())?.preservesPods == true { try files.cancelRequest() }
+    }
+  }
+
+  private func inspect(_ table: ProcessTable, _ system: ClusterProcesses, _ state: inout HostState)
+    throws
+  {
+    state.isSupervised = try system.isSupervised()
+    let programs = table.rows.map { ($0.name, $0.command[0]) }
+    for (name, program) in [(ProcessTable.supervisorName, state.system.executable)] + programs {
+      state.processes[name] = try system.process(name).flatMap {
+        try HostProcess(inspecting: $0, expecting: program)
+      }
     }
   }
 

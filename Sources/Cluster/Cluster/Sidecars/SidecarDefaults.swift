@@ -72,21 +72,25 @@ public enum SidecarDefaults {
       try Files.replace(directory.pidFile(of: role?.rawValue ?? row.name), with: ownPIDFileLine())
     }
     try lock.unlock()
-    var defaults = command.name == "agent" ? ["--api-server-optional"] : []
-    var keepsFlag = true
-    for argument in row.arguments.dropFirst(2) {
-      if let flag = argument.removingPrefix("--") {
-        let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
-        // The limits of the default audit log must not delete the files of the user's own log.
-        let isOverridden =
-          isGiven(name) || name.hasPrefix(bytes: "audit-log-") && isGiven("audit-log-path")
-        keepsFlag =
-          !isOverridden && argument != ComponentUser.flag
-          && !(role != nil && supervisedFlags.contains(name))
-      }
-      if keepsFlag { defaults.append(argument) }
-    }
-    return defaults + arguments
+    let defaults = remainingFlags(of: row, isReplica: role != nil, isGiven: isGiven)
+    return (command.name == "agent" ? ["--api-server-optional"] : []) + defaults + arguments
   }
 
+  /// Returns the flags of a supervised process that apply to its sidecar.
+  private static func remainingFlags(
+    of row: ProcessTable.Row, isReplica: Bool, isGiven: (String) -> Bool
+  ) -> [String] {
+    var keepsFlag = true
+    return row.arguments.dropFirst(2).filter { argument in
+      guard let flag = argument.removingPrefix("--") else { return keepsFlag }
+      let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
+      // The limits of the default audit log must not delete the files of the user's own log.
+      let isOverridden =
+        isGiven(name) || name.hasPrefix(bytes: "audit-log-") && isGiven("audit-log-path")
+      keepsFlag =
+        !isOverridden && argument != ComponentUser.flag
+        && !(isReplica && supervisedFlags.contains(name))
+      return keepsFlag
+    }
+  }
 }

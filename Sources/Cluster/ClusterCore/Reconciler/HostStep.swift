@@ -88,7 +88,7 @@ extension HostStep {
     return .decide { round(until: $0.clock.instant + timeout) }
   }
 
-  /// Repeats this step until the condition holds, and runs `expiry` if it does not within `timeout`.
+  /// Repeats this step until the condition holds. After `timeout`, it runs `expiry` instead.
   func repeating(
     within timeout: Duration, every interval: Duration = .milliseconds(25),
     orElse expiry: HostStep = [], until isDone: @escaping @Sendable (HostState) -> Bool
