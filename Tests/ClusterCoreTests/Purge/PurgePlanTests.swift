@@ -15,7 +15,7 @@ private let samples: [ClusterLayout.Kind: [String]] = [
     "addons/monitoring/addon.json", "history/apiserver-2", "previous/keelson",
   ],
   .volume: ["nodes/n1/volumes/pvc-1", "nodes/old/volumes/.deleted/pvc-3"],
-  .addOnData: ["addons/monitoring/data/wal"],
+  .otherData: ["addons/monitoring/data/wal"],
   .backup: [
     "backups/scheduled-c1-0a1b2c3d-20260131T120000Z.tar.enc",
     "backups/pre-upgrade-c1-0a1b2c3d-20260131T120000Z.db.00ff00ff.partial",
@@ -59,7 +59,7 @@ private func ancestors(of path: String) -> [String] {
         plan.removals.contains { $0.kind == kind }
       }
       #expect(!isRemoved(.foreign) && !left.contains { layout.kind(of: $0) == .state })
-      #expect(data || !isRemoved(.volume) && !isRemoved(.addOnData))
+      #expect(data || !isRemoved(.volume) && !isRemoved(.otherData))
       #expect(backups || !isRemoved(.backup) && !isRemoved(.backupKey))
       #expect(!isRemoved(.backupKey) || !left.contains { $0.hasPrefix("backups/") })
       let precious = [.volume, .backup, .backupKey].flatMap { samples[$0] ?? [] }

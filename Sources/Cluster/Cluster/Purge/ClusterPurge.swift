@@ -13,12 +13,17 @@ struct ClusterPurge {
   private let plan: ClusterPlan?
   private let directory: ClusterDirectory
   private let values: FlagValues
+  /// Whether the images are kept as data, because this host may have the only copy of one.
+  private let keepsImages: Bool
   private var confirmed: Set<PurgePlan.Entry> = []
 
   /// Asks for confirmation if necessary. Create it before anything is stopped.
-  init(_ plan: ClusterPlan?, in directory: ClusterDirectory, values: FlagValues, loop: EventLoop)
-    async throws
-  {
+  init(
+    _ plan: ClusterPlan?, in directory: ClusterDirectory, values: FlagValues, loop: EventLoop,
+    keepsImages: Bool = false
+  ) async throws {
+    let inventory = keepsImages ? plan.flatMap { try? HostInventory(of: $0, in: directory) } : nil
+    self.keepsImages = plan == nil || inventory?.items.contains { $0.kind == .image } == true
     (self.plan, self.directory, self.values) = (plan, directory, values)
     let losses = try observe().losses
     confirmed = Set(losses)
@@ -49,7 +54,7 @@ struct ClusterPurge {
     let purge = try observe()
     // The cluster may have created a volume or a backup since the confirmation.
     try confirm(purge.losses.filter { !confirmed.contains($0) }, claims: [:])
-    let keepsData = purge.kept.contains { $0.kind == .volume || $0.kind == .addOnData }
+    let keepsData = purge.kept.contains { $0.kind == .volume || $0.kind == .otherData }
     if keepsData { try Files.update(directory.resetMarker, to: Bytes()) }
     removeContainerLogs(of: purge)
     for entry in purge.removals where !keepsData || path(of: entry) != directory.resetMarker {
@@ -67,10 +72,14 @@ struct ClusterPurge {
   }
 
   private func observe() throws -> PurgePlan {
-    // Without a cluster, other files are those that the user has prepared for the next one.
-    let entries = try directory.entries(of: plan).map { entry in
-      plan == nil && entry.kind == .state && path(of: entry) != directory.resetMarker
-        ? PurgePlan.Entry(entry.path, .foreign) : entry
+    let entries = try directory.entries(of: plan).map { entry -> PurgePlan.Entry in
+      guard entry.kind == .state else { return entry }
+      if keepsImages, entry.path.hasPrefix(bytes: "images/") {
+        return .init(entry.path, .otherData)
+      }
+      // Without a cluster, other files are those that the user has prepared for the next one.
+      let isPrepared = plan == nil && path(of: entry) != directory.resetMarker
+      return isPrepared ? .init(entry.path, .foreign) : entry
     }
     return PurgePlan(
       entries, deletesData: values.boolean("purge"),
@@ -108,7 +117,7 @@ struct ClusterPurge {
     func paths(_ kinds: ClusterLayout.Kind...) -> [String] {
       entries.filter { kinds.contains($0.kind) }.map(path)
     }
-    for (label, files) in [("data", paths(.volume, .addOnData)), ("backups", paths(.backup))] {
+    for (label, files) in [("data", paths(.volume, .otherData)), ("backups", paths(.backup))] {
       for parent in Set(files.map(Files.directory)).sorted() {
         steps.printStep("\(label) \(outcome)", parent)
       }

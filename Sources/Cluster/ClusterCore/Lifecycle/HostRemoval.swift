@@ -49,7 +49,8 @@ public struct HostRemoval: Sendable {
       throw CommandError(
         "cannot remove the host \(record.name): "
           + (isNode ? "it sent a heartbeat in the last few seconds" : "it still responds"),
-        advice: "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force")
+        advice: "if the host is running, run 'keelson reset' on it, after 'keelson hosts retire "
+          + "\(record.name)' if it has data; otherwise, wait or use --force")
     }
   }
 
@@ -113,8 +114,11 @@ public struct HostRemoval: Sendable {
         ]
       }
       // The member stops last, because the removal may need its vote.
+      // Otherwise, the other hosts have not confirmed that they have this host's images.
+      let deletesImages = acceptsDataLoss || record != nil && !isForced
       return [
-        .data(.confirmPurge(plan)), .when(plan.membership != nil, .setClusterCreatedMarker(true)),
+        .data(.confirmPurge(plan, keepsImages: !deletesImages)),
+        .when(plan.membership != nil, .setClusterCreatedMarker(true)),
         pods, HostStop(plan).allButStore,
         removal?.recovering(ignoreIfForced) ?? [], HostStop(plan).store, .data(.purge),
       ]

@@ -13,7 +13,8 @@ public struct ClusterLayout: Sendable {
     case state
     /// The data of a claim, or of a deleted claim that can still be recovered.
     case volume
-    case addOnData
+    /// The data of an add-on, or an image that may exist nowhere else.
+    case otherData
     case backup
     case backupKey
     case foreign
@@ -50,7 +51,7 @@ public struct ClusterLayout: Sendable {
     case ("nodes", _): return kind(inNodes: parts)
     case ("addons", 2): return addOns.contains(last) ? .directory : .foreign
     case ("addons", 3): return last == "data" ? .directory : .state
-    case ("addons", _): return .addOnData
+    case ("addons", _): return .otherData
     case ("pki", _): return kind(inPKI: parts, name: name)
     case ("backups", _):
       if last == ".incoming" { return .state }

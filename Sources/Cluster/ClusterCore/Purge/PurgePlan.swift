@@ -32,7 +32,7 @@ public struct PurgePlan: Sendable {
     func isKept(_ entry: Entry) -> Bool {
       switch entry.kind {
       case .directory, .state: false
-      case .volume, .addOnData: !deletesData
+      case .volume, .otherData: !deletesData
       case .backup: !deletesBackups
       case .backupKey: keepsBackups
       case .foreign: true
