@@ -11,7 +11,8 @@ import Testing
 
 extension HealthSnapshot {
   fileprivate mutating func setObjects(_ list: InventoryObject...) throws {
-    objects = ClusterView(try list.map { try $0.stored })
+    let nodes = hosts.flatMap(\.nodes).map { InventoryObject(.node, "Node", $0.name) }
+    objects = ClusterView(try (nodes + list).map { try $0.stored })
   }
 
   fileprivate var firstFinding: HealthFinding {
@@ -101,6 +102,32 @@ extension HealthSnapshot {
     #expect(snapshot.ids == ["DataWithoutClaim"])
     addDirectory("pvc-1", isNew: true)
     #expect(snapshot.ids == [])
+  }
+
+  @Test(arguments: [(true, 60, []), (false, 1, []), (false, 60, ["ClaimWithoutData"])])
+  mutating func `report a claim whose node lacks its data, unless it is new`(
+    hasData: Bool, ageSeconds: Int64, ids: [String]
+  ) throws {
+    if hasData { addDirectory("pvc-1") } else { snapshot.edit(3) { $0.inventory = HostInventory() } }
+    let volume = InventoryObject.volume("pvc-1", on: "n1", claim: "shop/db")
+    var fields = try #require(volume.json.object)
+    let created = ClusterHealth(snapshot).now.later(by: .seconds(-ageSeconds))
+    fields.editMember("metadata") { $0["creationTimestamp"] = created.json }
+    try snapshot.setObjects(.init(.persistentVolume, "PersistentVolume", "pvc-1", .object(fields)))
+    #expect(snapshot.ids == ids)
+  }
+
+  @Test mutating func `explain to its pods why a claim is blocked`() throws {
+    addDirectory("pvc-1")
+    try snapshot.setObjects(try .blockedVolume("pvc-1", on: "n1", claim: "shop/db"))
+    let findings = ClusterHealth(snapshot).findings(
+      about: "pod", namespace: "shop", name: "db-0", node: "", claims: ["db"])
+    #expect(findings.map(\.id) == [.claimMoving])
+  }
+
+  @Test mutating func `report a deleted Node whose agent is running`() throws {
+    snapshot.objects = ClusterView()
+    #expect(try snapshot.firstFinding.fix.contains("keelson up --restart"))
   }
 }
 

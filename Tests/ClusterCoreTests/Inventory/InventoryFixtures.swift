@@ -54,6 +54,13 @@ struct InventoryObject {
       ])
   }
 
+  /// A volume whose move was interrupted.
+  static func blockedVolume(_ name: String, on node: String, claim: String) throws -> Self {
+    var blocked = ProvisionedVolume(try volume(name, on: node, claim: claim).stored)
+    blocked.blockScheduling(for: "1")
+    return Self(.persistentVolume, "PersistentVolume", name, .object(blocked.json))
+  }
+
   static func claim(_ path: String, controller: String? = nil) -> Self {
     var metadata = owned(by: controller).object ?? JSONObject()
     metadata["uid"] = .string(path)

@@ -74,6 +74,10 @@ struct ClusterObserver: Sendable {
     snapshot.omitsOtherHosts = localOnly && plan.membership != nil
     (snapshot.backups, snapshot.apiAddress) = (stored.backups, await apiAddress)
     (snapshot.objects, snapshot.addOns) = (stored.objects, stored.addOns)
+    if let records = stored.records {
+      snapshot.retiringHosts =
+        records.hostList.hosts.filter { records.retirements[$0.uid] != nil }.map(\.name)
+    }
     snapshot.usesCNIPlugins = plan.nodeSettings.usesCNIPlugins
     snapshot.startCommand = plan.startCommand
     snapshot.failedSidecars = status.sidecars.failed

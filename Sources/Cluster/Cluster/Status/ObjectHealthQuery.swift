@@ -23,7 +23,8 @@ public struct ObjectHealthQuery: Sendable {
   public func findingLines(about object: StoredObject) -> [String] {
     let findings = health?.findings(
       about: object.objectKey?.kind.name.lowercased() ?? "", namespace: object.meta.namespace,
-      name: object.meta.name, node: object.json["spec"]?["nodeName"]?.string ?? "")
+      name: object.meta.name, node: object.json["spec"]?["nodeName"]?.string ?? "",
+      claims: object.pod?.claims ?? [])
     return (findings ?? []).map {
       "'keelson status' reports \($0.id.rawValue): \($0.message); "
         + $0.fix.split(byte: "\n").joined(separator: "; ") + "."

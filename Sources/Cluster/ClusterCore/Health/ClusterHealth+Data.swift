@@ -8,6 +8,11 @@ import ReconcilerKit
 /// The checks of the data that exists on one host only, and of the add-ons.
 extension ClusterHealth {
   mutating func checkData() {
+    for name in snapshot.retiringHosts {
+      add(
+        .hostRetiring, severity: .info, host: name, "the retirement of \(name) has not finished",
+        fix: "if 'keelson hosts retire \(name)' is not running, run it again, or add --cancel")
+    }
     guard let objects = snapshot.objects else { return }
     let volumes = objects.objects(.persistentVolume).map(LocalVolume.init)
     checkClaims(of: volumes, nodes: objects.objects(.node).map(\.meta))
@@ -40,17 +45,63 @@ extension ClusterHealth {
     names.formUnion(snapshot.hosts.filter { $0.roles.contains(.node) }.map(\.name))
     names.formUnion(snapshot.hosts.flatMap(\.nodes).map(\.name))
     for volume in volumes {
-      guard let claim = volume.claim, let parts = claim.split(atLast: "/"), let node = volume.node,
-        !names.contains(node)
+      guard let claim = volume.claim, let parts = claim.split(atLast: "/"), let node = volume.node
+      else { continue }
+      let subject = OperationalProblem.objectSubject(
+        "persistentvolumeclaim", namespace: String(parts.before), name: String(parts.after))
+      let restore = "keelson restore FILE --claim \(claim)"
+      if !names.contains(node) {
+        add(
+          .claimWithoutHost, subject: subject,
+          "the data of the PVC \(claim) is on the node \(node), which is not in the cluster",
+          fix: "do not wipe that host: join it again as \(node), then move the data with "
+            + "'keelson hosts retire \(node)'\nif it is lost, run '\(restore) --node NODE', or "
+            + "delete the PVC")
+      } else if volume.isBlocked {
+        add(
+          .claimMoving, subject: subject,
+          "no pod can use the PVC \(claim), because its move or restore has not finished",
+          fix: "if that command is not running, run it again, or cancel it with 'keelson hosts "
+            + "move-claim \(claim) --node \(node)'")
+      } else if isMissing(volume, on: node) {
+        add(
+          .claimWithoutData, subject: subject,
+          "the data of the PVC \(claim) is missing from its node \(node)",
+          fix: "mount the disk that has volumes/\(volume.directoryName)\nif it is lost, run "
+            + "'\(restore)', or delete the PVC")
+      }
+    }
+  }
+
+  private func isMissing(_ volume: LocalVolume, on node: String) -> Bool {
+    let host = snapshot.hosts.first { $0.name == node || $0.nodes.contains { $0.name == node } }
+    // The report may be older than a new volume.
+    guard let report = host?.report, let inventory = report.inventory,
+      let provisioned = volume.provisioned, now.seconds(since: provisioned) > 10
+    else { return false }
+    return !inventory.contains(.init(.volume, volume.directoryName, detail: node))
+  }
+
+  /// Finds the faults that a host does not see itself: a deleted Node, and the failure of an agent
+  /// that runs as a sidecar.
+  mutating func checkNodeObjects() {
+    guard let objects = snapshot.objects else { return }
+    // A node needs some time after its host has started.
+    for host in snapshot.hosts where host.report?.uptimeSeconds ?? 0 >= 20 {
+      for node in host.nodes
+      where node.hasHeartbeat && objects[ObjectKey(.node, name: node.name)] == nil {
+        add(
+          .nodeNotReady, host: host.name, subject: node.name,
+          "the Node \(node.name) does not exist, although its agent is running",
+          fix: "if it was deleted, run 'keelson up --restart'\(onHost(host))")
+      }
+      guard !isSingleHost, !host.roles.contains(.node), host.nodes.isEmpty,
+        objects[ObjectKey(.node, name: host.name)]?.node?.isReady == false
       else { continue }
       add(
-        .claimWithoutHost,
-        subject: OperationalProblem.objectSubject(
-          "persistentvolumeclaim", namespace: String(parts.before), name: String(parts.after)),
-        "the data of the PVC \(claim) is on the node \(node), which is not in the cluster",
-        fix: "do not wipe that host: join it again as \(node), then move the data with "
-          + "'keelson hosts retire \(node)'\nif it is lost, run "
-          + "'keelson restore FILE --volumes-only --claim \(claim)', or delete the PVC")
+        .nodeNotReady, host: host.name, subject: host.name, "node \(host.name) is not ready",
+        fix: "start its sidecars on that host: see 'keelson help sidecars'\nif it is no longer "
+          + "needed, run 'kubectl delete node \(host.name)'")
     }
   }
 

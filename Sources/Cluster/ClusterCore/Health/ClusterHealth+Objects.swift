@@ -2,19 +2,24 @@ import Base
 
 extension ClusterHealth {
   /// Returns the findings that affect an object, for `keelson why`. `kind` is in lowercase, and
-  /// `node` is the node of a pod.
-  public func findings(about kind: String, namespace: String, name: String, node: String)
+  /// `node` and `claims` are those of a pod.
+  public func findings(
+    about kind: String, namespace: String, name: String, node: String, claims: [String] = []
+  )
     -> [HealthFinding]
   {
-    let subject = OperationalProblem.objectSubject(kind, namespace: namespace, name: name)
+    let subjects = ([(kind, name)] + claims.map { ("persistentvolumeclaim", $0) }).map {
+      OperationalProblem.objectSubject($0, namespace: namespace, name: $1)
+    }
     func isFindingOnNode(_ node: String, _ finding: HealthFinding) -> Bool {
       !node.isEmpty && (finding.host == node || isSingleHost && !finding.host.isEmpty)
     }
     return findings.filter { finding in
+      if finding.id == .hostRetiring { return kind == "node" && finding.host == name }
       guard finding.severity != .info else { return false }
       let affectsTraffic = [.podNetworkDown, .servicesDown, .clusterDNSDown].contains(finding.id)
       switch kind {
-      case _ where finding.subject == subject: return true
+      case _ where subjects.contains(finding.subject): return true
       case "node":
         return isFindingOnNode(name, finding)
           && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank

@@ -46,6 +46,7 @@ public struct ClusterHealth: Sendable {
     checkAddOns()
     checkReportedProblems()
     checkData()
+    checkNodeObjects()
     allFindings = HealthFinding.sortedCausesFirst(allFindings)
     // A stopped host that was removed or replaced knows nothing else about the cluster's state.
     guard let local, let report = local.report, report.uptimeSeconds == nil else { return }
@@ -100,7 +101,8 @@ public struct ClusterHealth: Sendable {
         fix: sidecar.state == .unknown
           ? "its keys in the store could not be read; run 'keelson status' again"
           : (sidecar.state == .notResponding ? "stop it, then " : "")
-            + "run 'keelson \(sidecar.command)', or remove all sidecars with 'keelson store down'")
+            + "run 'keelson \(sidecar.command)', or remove all sidecars with "
+            + (isSingleHost ? "'keelson store down'" : "'keelson down' and 'keelson up'"))
     }
   }
 

@@ -63,6 +63,7 @@ extension HealthFinding {
     case .proxyDown: return isSameHost && isTraffic
     case .dnsDown: return isSameHost && effect.id == .clusterDNSDown
     case .podNetworkDown: return isSameHost && [.clusterDNSDown, .servicesDown].contains(effect.id)
+    case .nodeNotReady: return isSameHost && isTraffic
     case .nodeAgentDown: return effect.id == .nodeNotReady && effect.subject == subject
     case .nodePressure:
       return isSameHost && effect.id == .diskAlmostFull && subject.hasSuffix("/DiskPressure")

@@ -20,6 +20,8 @@ public struct HealthSnapshot: Sendable {
   /// The PersistentVolumes, Nodes and add-on Deployments, or nil if they could not be read.
   public var objects: ClusterView?
   public var addOns: [AddOnRecord] = []
+  /// The names of the hosts that are being retired.
+  public var retiringHosts: [String] = []
   /// Whether CNI plugins provide the pod network, which the hosts therefore cannot test.
   public var usesCNIPlugins = false
 

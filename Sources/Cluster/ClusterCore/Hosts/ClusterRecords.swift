@@ -26,7 +26,7 @@ public struct ClusterRecords: Sendable {
   public private(set) var authorities: SharedCAs?
   /// The revision at which the CAs last changed.
   private(set) var authoritiesRevision: Int64 = 0
-  private(set) var retirements: [String: HostRetirement] = [:]
+  public private(set) var retirements: [String: HostRetirement] = [:]
   public private(set) var revision: Int64 = 0
 
   public var hostList: HostList { hosts.list }

@@ -82,6 +82,10 @@ public struct LocalVolume: Hashable, Sendable {
   public let directoryName: String
   /// The bound PVC as `NAMESPACE/NAME`.
   public let claim: String?
+  /// Whether a `ClaimTransfer` keeps pods from using the volume.
+  private(set) var isBlocked = false
+  /// The time at which Keelson provisioned the volume, or nil if it did not.
+  private(set) var provisioned: WallTime?
 
   public init(name: String, node: String?, claim: String?) {
     (self.name, directoryName) = (name, name)
@@ -104,6 +108,10 @@ public struct LocalVolume: Hashable, Sendable {
     // A volume that only refers to another one has no data of its own.
     let isLink = volume.meta.annotations[VolumeLink.sourceAnnotation] != nil
     name = volume.meta.name
+    isBlocked = ProvisionedVolume(volume).transfer != nil
+    if ProvisionedVolume(volume).node != nil {
+      provisioned = volume.json["metadata"]?["creationTimestamp"].flatMap(WallTime.decode)
+    }
     let components = spec?["local"]?["path"]?.string?.split(byte: "/") ?? []
     directoryName =
       zip(components, components.dropFirst()).first { $0 == "volumes" && $1.hasPrefix("pvc-") }.map

@@ -10,7 +10,8 @@ struct RebootSafetyCheck: Sendable {
     .backupFailed, .backupTooOld, .backupIncomplete, .backupNotEncrypted, .backupsPaused,
     .rehearsalFailed, .servedCertificateInvalid, .servedCertificateExpiring,
     .certificateOrderFailed, .notificationsFailing, .volumeFull, .componentProblem, .versionsDiffer,
-    .backendUnreachable, .claimWithoutHost, .dataWithoutClaim, .componentDegraded, .singleCAHolder,
+    .backendUnreachable, .claimWithoutHost, .claimWithoutData, .dataWithoutClaim,
+    .componentDegraded, .singleCAHolder,
   ]
 
   /// The reason why the cluster is degraded, or nil if it is not.
