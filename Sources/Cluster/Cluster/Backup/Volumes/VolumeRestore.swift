@@ -43,7 +43,8 @@ struct VolumeRestore {
   func restoreLost(_ volumes: [VolumeIndex.Volume]) async throws {
     let lock = try Files.acquireLock(staging + ".lock")
     defer { extendLifetime(lock) }
-    let placements = try await place(volumes)
+    var lacking: [String] = []
+    let placements = try await place(volumes, lacking: &lacking)
     let missing = try placements.filter { try nodeDirectory($1).existingVolume($0.name) == nil }
     try Mounts.removeTree(staging)
     // If this fails, the next restore removes the files.
@@ -66,6 +67,11 @@ struct VolumeRestore {
         ]
       try await shell.run([report, .withStore(of: plan, data.attach(toVolume: volume.name))])
     }
+    guard lacking.isEmpty else {
+      throw CommandError(
+        "the running nodes of \(lacking.commaSeparated) lack their data, which was not restored",
+        advice: "run 'keelson restore FILE --claim NAMESPACE/NAME' for each")
+    }
   }
 
   private func nodeDirectory(_ name: String) -> NodeDirectory {
@@ -74,7 +80,8 @@ struct VolumeRestore {
 
   /// Chooses a node for each volume, and asks the user about those whose node may return. Volumes
   /// whose node is running on another host are omitted, because that node has newer data.
-  private func place(_ volumes: [VolumeIndex.Volume]) async throws
+  /// If it has none, the claim is added to `lacking`.
+  private func place(_ volumes: [VolumeIndex.Volume], lacking: inout [String]) async throws
     -> [(volume: VolumeIndex.Volume, node: String)]
   {
     let prefixes = [Kind.persistentVolume, .node].map(\.collection.prefix)
@@ -87,11 +94,16 @@ struct VolumeRestore {
       let owner = objects.currentNode(of: volume)
       if plan.nodes.contains(owner) { return (volume, owner) }
       let node = objects[ObjectKey(.node, name: owner)]
-      if isRunning[owner] == nil {
-        let agent = try? AgentVolumeClient(node, plan: plan, directory: shell.directory)
-        isRunning[owner] = (try? agent?.checkHealth()) != nil
-      }
+      let agent = try? AgentVolumeClient(node, plan: plan, directory: shell.directory)
+      if isRunning[owner] == nil { isRunning[owner] = (try? agent?.checkHealth()) != nil }
       if isRunning[owner] == true {
+        let found = try? agent?.send("inspect", volume: volume.name, [:])
+        if let found, VolumeData(found, on: owner) == nil, !volume.isReleased,
+          objects[ObjectKey(.persistentVolume, name: volume.name)] != nil
+        {
+          lacking.append(volume.claim)
+          return nil
+        }
         shell.steps.printStep(
           "volume", "skipped \(volume.claim), because its node \(owner) is running")
         return nil

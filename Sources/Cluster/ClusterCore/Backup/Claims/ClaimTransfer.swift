@@ -1,6 +1,7 @@
 public import Base
 import EtcdAPI
 import JSON
+import KubeClientCore
 import NodeAgentCore
 import Objects
 import ReconcilerKit
@@ -143,8 +144,9 @@ public struct ClaimTransfer: Sendable {
       .decide { stopPods(deleted: [], deadline: $0.clock.instant) },
       .forEach(moves.filter { !keeping.contains($0.volume.name) }) { move in
         [
-          send(move), requireExclusiveUse.check { $0.recovery.mayBeMixed = replacesSeveral },
-          install(move, from: sources[move.claim] ?? move.volume.name),
+          explainingFailure(of: send(move), move),
+          requireExclusiveUse.check { $0.recovery.mayBeMixed = replacesSeveral },
+          explainingFailure(of: install(move, from: sources[move.claim] ?? move.volume.name), move),
         ]
       },
       requireExclusiveUse,
@@ -159,6 +161,17 @@ public struct ClaimTransfer: Sendable {
       "pods that use these PVCs may stay Pending until this command succeeds")
     let unblock = unblockScheduling(onlyOwn: true).recovering { _ in warning }
     return steps.recovering { [.decide { $0.recovery.mayBeMixed ? warning : unblock }, .fail($0)] }
+  }
+
+  /// The errors of a node's agent name neither the claim nor the node.
+  private func explainingFailure(of step: HostStep, _ move: ClaimMove) -> HostStep {
+    step.recovering { error in
+      let route = (move.changesNode ? "from \(move.source) " : "") + "to \(move.target)"
+      throw CommandError(
+        "cannot copy the data of the PVC \(move.claim) \(route): \(error.messageWithoutAdvice)",
+        advice: (error as? any AdvisingError)?.advice.nonEmpty
+          ?? "check the free space on \(move.target), and see 'keelson status'")
+    }
   }
 
   /// Deletes the pods, and waits until their nodes have stopped them.

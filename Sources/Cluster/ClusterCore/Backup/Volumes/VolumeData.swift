@@ -1,6 +1,6 @@
 import Base
 import EtcdAPI
-import JSON
+public import JSON
 import NodeAgentCore
 import Objects
 import ReconcilerKit
@@ -17,7 +17,7 @@ public struct VolumeData: Sendable {
   }
 
   /// Decodes the response of the node's agent. Returns nil if the node does not have the volume.
-  init?(_ json: JSONValue, on node: String) {
+  public init?(_ json: JSONValue, on node: String) {
     guard let path = json["path"]?.string else { return nil }
     self.init(node: node, path: path, unlimitedReason: json["unlimitedReason"]?.string)
   }

@@ -91,9 +91,12 @@ public struct SettingsUpdate: Sendable {
     let saved = HostStep.output(
       "Saved the settings. To follow the progress, run 'keelson settings'.\n")
     let wait = HostStep.decide { awaitHosts(applied: [], lastProgress: $0.clock.instant) }
-    return .withStore(
-      of: plan,
-      [changes[SettingKey.overlay].map(checkHosts) ?? [], update, waits ? [wait, show] : saved])
+    let keys = changes.keys + lists.settingKeys
+    let sidecars = HostStep.when(
+      plan.isStoreCluster && keys.contains { $0 != SettingKey.quota },
+      .output("Sidecars get the new settings at their next start.\n"))
+    let check = changes[SettingKey.overlay].map(checkHosts) ?? []
+    return .withStore(of: plan, [check, update, waits ? [wait, show] : saved, sidecars])
   }
 
   private var applyLocally: HostStep {
