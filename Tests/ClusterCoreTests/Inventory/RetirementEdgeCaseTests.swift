@@ -131,4 +131,30 @@ import Testing
     let items = (0..<40).map { HostInventory.Item.image("i\($0)") } + [.init(.backup, "b")]
     #expect(HostInventory(items).summary.items.contains { $0.kind == .backup })
   }
+
+  @Test func `the image of an evicted pod goes to every node, and others only to one`() throws {
+    hosts[items: 4] = [.image("i:latest"), .image("unused:1")]
+    hosts[items: 1] = [.image("i:latest", digest: "sha256:2")]
+    hosts.add(.pod("a/web", on: "h4", controller: "ReplicaSet"))
+    try hosts.retire(4, to: "h3")
+    #expect((0...3).map { hosts[items: $0].count } == [1, 1, 1, 2])
+    #expect(hosts[items: 1] == [.image("i:latest", digest: "sha256:2")])
+  }
+
+  @Test func `a cancellation lets pods use a volume whose move was interrupted`() throws {
+    hosts[retirementOf: 4] = HostRetirement(node: "h3", controlPlane: "h0")
+    hosts.add(try .blockedVolume("pvc-1", on: "h4", claim: "a/db"))
+    try hosts.cluster.run(RetirementRequest("h4", on: hosts.cluster.plan()).cancellation)
+    #expect(hosts.movedClaims == [["a/db"]] && hosts.node(of: "a/db") == "h4")
+  }
+
+  @Test func `after a failed move, the pods can start on the retiring node`() throws {
+    hosts.addVolume(of: "a/db", on: "h4")
+    hosts.script = { effect, _ in
+      if case .data(.moveClaims) = effect { throw CommandError("no space") }
+      return false
+    }
+    #expect(throws: CommandError.self) { try hosts.retire(4) }
+    #expect(!hosts.isCordoned(4) && hosts.isMember(4))
+  }
 }

@@ -47,6 +47,9 @@ class ThreeStoreHosts(Case):
         lab.until(lambda: first.kubectl("exec", "client", "--", "sh", "-c", machines.FIND + "timeout 2 wget -qO- $(find web)",
                                         check=False) == "ok", lambda: last.run("tail /*.log"))
         self.assertRegex(last.run("keelson status"), "agent h3 .* running")
+        self.assertRegex(first.run("keelson hosts retire h2 --yes"), "pods +evicted")
+        self.assertEqual(first.kubectl("get", "nodes", "-oname").split(), ["node/h1", "node/h3"])
+        self.assertNotIn("h2", first.kubectl("get", "pods", "-ojsonpath={..nodeName}"))
         last.run("keelson down")
         self.assertEqual([line for line in last.traces() if "table ip keelson" in line or "/pods/" in line], [])
         self.assertEqual(last.run("grep -laE 'keelson.(agen[t]|prox[y]|dn[s])' /proc/[0-9]*/cmdline || true"), "")

@@ -47,12 +47,48 @@ class Node(Case):
         with subprocess.Popen(control.command("exec keelson hosts retire h2 --yes"), stdout=subprocess.PIPE, text=True) as first:
             self.assertIn("is retiring", first.stdout.readline())
             control.run("kill -9 $(grep -la 'hosts.retire.h[2]' /proc/[0-9]*/cmdline | cut -d/ -f3)")
+        self.assertIn("HostRetiring", control.run("keelson status || true"))
         control.run("keelson hosts retire h2 --cancel")
         self.assertNotIn("SchedulingDisabled", control.kubectl("get", "nodes"))
         self.assertIn("host h2 removed", control.run("keelson hosts retire h2 --yes"))
         node.run("keelson reset")
         lab.until(lambda: control.kubectl("exec", "db-0", "--", "cat", "/data/file", check=False) == "start\nstart\n", control.logs)
         self.assertIn("No problems found", control.run("keelson status"))
+
+    @lab.slow(60)
+    def test_worker_nodes_receive_the_image_of_a_running_pod_and_a_removed_host_keeps_it(self):
+        control, source, target, other = (self.machine(number) for number in (1, 2, 3, 4))
+        control.run("keelson init --roles store,control-plane")
+        source.join(control)
+        source.run("keelson image build own:1 --from-host sleep")
+        control.kubectl("create", "deployment", "web", "--image=own:1", "--", "sleep", "3600")
+        control.kubectl("patch", "deployment/web", "-p", '{"spec":{"template":{"spec":{"terminationGracePeriodSeconds":0}}}}')
+        control.kubectl("rollout", "status", "deployment/web")
+        for node in (target, other):
+            node.join(control)
+        control.run("keelson hosts retire h2 --node h3 --yes")
+        control.kubectl("rollout", "status", "deployment/web", "--timeout=60s")
+        for node in (target, other):
+            self.assertIn("own", node.run("keelson image ls"))
+
+        control.run("keelson hosts remove h4 --force")
+        other.run("keelson reset")
+        other.join(control)
+        self.assertIn("own", other.run("keelson image ls"))
+
+    @lab.slow(40)
+    def test_a_node_that_lacks_the_data_of_a_claim_is_not_reported_as_healthy_or_restored(self):
+        host = self.machine(1)
+        host.run("keelson up --members 1")
+        shop.apply(host, CLAIM, lab.pod("db", terminationGracePeriodSeconds=0, **WITH_CLAIM))
+        host.kubectl("wait", "--for=condition=Ready", "pod/db")
+        host.run("keelson backup /backup.tar --plaintext --volumes")
+        host.kubectl("delete", "pod/db")
+        host.run("for volume in /var/lib/keelson/nodes/n1/volumes/pvc-*; do umount $volume/files || true; rm -r $volume; done")
+        lab.until(lambda: "ClaimWithoutData" in host.run("keelson status || true"), host.logs)
+        self.assertIn("--claim", host.fails("keelson restore /backup.tar --volumes-only"))
+        host.run("keelson restore /backup.tar --claim default/data --yes")
+        self.assertIn("No problems found", host.run("keelson status"))
 
     @lab.slow(30)
     def test_status_reports_data_that_has_lost_its_claim(self):

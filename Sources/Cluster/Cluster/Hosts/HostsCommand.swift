@@ -54,12 +54,13 @@ extension Command {
     flags.declare(
       "timeout", .duration, default: "10m", help: "how long to wait for the pods to be evicted")
     flags.declare("cancel", .boolean, help: "end an unfinished retirement, and uncordon the node")
-    flags.declareConfirmationFlag()
+    flags.declare("yes", letter: "y", .boolean, help: "start without asking for confirmation")
     return flags
   } runOnCluster: { values, plan, directory, loop in
     guard values.operands.count == 1 else {
       throw InvalidFlagError("expected the name of one host")
     }
+    if plan.membership != nil { try plan.requireControlPlane() }
     try SelectedCluster(values).requireWritable()
     var request = RetirementRequest(values.operands[0], on: plan)
     (request.node, request.drainTimeout) = (values.nonEmptyText("node"), values.duration("timeout"))

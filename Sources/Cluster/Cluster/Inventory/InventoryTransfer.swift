@@ -20,9 +20,10 @@ struct InventoryTransfer: Sendable {
 
   // MARK: - The source
 
-  func respond(to request: JSONValue) throws -> JSONValue {
-    let root =
-      item.kind == .addOn ? addOnData : item.kind == .image ? directory.run : directory.backups
+  func respond(to request: JSONValue, from host: String) throws -> JSONValue {
+    // Several hosts may copy images at the same time.
+    let exports = "\(directory.run)/transfer/\(host)"
+    let root = item.kind == .addOn ? addOnData : item.kind == .image ? exports : directory.backups
     guard let file = request["file"]?.string, let offset = request["offset"]?.int64, offset >= 0
     else {
       if item.kind == .image { try exportImage(to: "\(root)/transfer") }
@@ -47,6 +48,7 @@ struct InventoryTransfer: Sendable {
   }
 
   private func exportImage(to path: String) throws {
+    try Files.makeDirectories(Files.directory(of: path))
     let file = HostShell.HeldFile(try Files.open(path, [.write, .create, .truncate], mode: 0o600))
     try ImageDirectory(directory.images).exportArchive([ImageReference(item.name)]) {
       bytes throws(ImageError) in

@@ -17,9 +17,10 @@ extension HostShell {
     case .copyStore(let plan, let old): try await copyStore(to: plan, from: old)
     case .confirm(let operation, let effect):
       if values?.boolean("yes") != true { try requireConfirmation(operation, which: effect) }
-    case .confirmPurge(let plan):
+    case .confirmPurge(let plan, let keepsImages):
       if let values {
-        purge = try await ClusterPurge(plan, in: directory, values: values, loop: loop)
+        purge = try await ClusterPurge(
+          plan, in: directory, values: values, loop: loop, keepsImages: keepsImages)
       }
     case .purge: try purge?.run(steps: steps)
     case .stageRestoredStore, .installRestoredFiles, .installRestoredHostData,
@@ -41,9 +42,10 @@ extension HostShell {
         call.isAuthenticated = true
         return try await send(call)
       }
-    case .serve(let item, let request):
+    case .serve(let item, let request, let host):
       let transfer = InventoryTransfer(item: item, directory: directory)
-      state.response = try await Task.detached { try transfer.respond(to: request) }.value
+      state.response = try await Task.detached { try transfer.respond(to: request, from: host) }
+        .value
     case .moveClaims(let claims, let node):
       let move = ClaimTransfer(isConfirmed: true).move(try ClaimName.parse(claims), to: node)
       try await directory.run(move, loop: loop, steps: steps)

@@ -66,8 +66,9 @@ public struct HostRecords: Hashable, Sendable {
   public static func writes(
     removing host: Host, _ revocation: HostRevocation?, keepsNode: Bool = false
   ) -> [Write] {
+    // A host without the node role has a Node if it runs the agent as a sidecar.
     [.deleteHost(name: host.name), .deleteReport(uid: host.uid)]
-      + (host.roles.contains(.node) && !keepsNode ? [.deleteNode(name: host.name)] : [])
+      + (keepsNode ? [] : [.deleteNode(name: host.name)])
       + [.putTombstone(uid: host.uid, revocation)]
   }
 

@@ -11,22 +11,27 @@ public struct HostRetirement: Hashable, JSONRecord {
   public var node = ""
   /// The host that receives the add-ons and the backups.
   public var controlPlane = ""
+  /// The images of evicted pods that can start on any node, and the other nodes, which get them
+  /// too.
+  var sharedImages: [String] = []
+  var otherNodes: [String] = []
 
   static let jobName = "take over the data of a retiring host"
 
   public static let jsonDefaults = HostRetirement()
   public static let jsonMembers: Members = [
     .required("node", \.node), .required("controlPlane", \.controlPlane),
+    .optional("sharedImages", \.sharedImages), .optional("otherNodes", \.otherNodes),
   ]
 
-  var recipients: [String] { Set([node, controlPlane]).subtracting([""]).sorted() }
+  var recipients: [String] { Set([node, controlPlane] + otherNodes).subtracting([""]).sorted() }
 
-  func recipient(of kind: HostInventory.Kind) -> String? {
-    switch kind {
-    case .image: node
-    case .addOn, .backup: controlPlane
+  func isRecipient(_ name: String, of item: HostInventory.Item) -> Bool {
+    switch item.kind {
+    case .image: name == node || otherNodes.contains(name) && sharedImages.contains(item.name)
+    case .addOn, .backup: name == controlPlane
     // Claims move by themselves, and every control plane host has the keys.
-    case .volume, .caKeys: nil
+    case .volume, .caKeys: false
     }
   }
 
@@ -34,9 +39,12 @@ public struct HostRetirement: Hashable, JSONRecord {
   func missingItems(of source: HostInventory, on name: String, which has: HostInventory)
     -> [HostInventory.Item]
   {
-    [HostInventory.Kind.image, .addOn, .backup].filter { recipient(of: $0) == name }.flatMap {
-      kind in
-      source.items.filter { $0.kind == kind && !has.contains($0) }
+    // The other nodes keep their own version of an image.
+    let own = name == node ? [] : has.items.filter { $0.kind == .image }.map(\.name)
+    return [HostInventory.Kind.image, .addOn, .backup].flatMap { kind in
+      source.items.filter {
+        $0.kind == kind && isRecipient(name, of: $0) && !has.contains($0) && !own.contains($0.name)
+      }
     }
   }
 
@@ -73,7 +81,8 @@ public struct HostRetirement: Hashable, JSONRecord {
   private func receive(from source: Host, on plan: ClusterPlan) -> HostStep {
     let observe: HostStep = [
       .peer(.fetchHealth(plan, [source])), .data(.readInventory(plan)),
-      .withStore(of: plan, .readAddOnRecords),
+      // A worker node may not read these records.
+      .when(controlPlane == plan.hostName, .withStore(of: plan, .readAddOnRecords)),
     ]
     return observe.then { host in
       // `keelson hosts retire` reports a source that is down. It must not block other retirements.
@@ -123,8 +132,8 @@ public struct HostRetirement: Hashable, JSONRecord {
     _ request: JSONValue, to caller: Host, on plan: ClusterPlan, _ host: HostState
   ) throws -> HostStep {
     guard let item = HostInventory.Item(request["item"]),
-      host.records.retirements[try plan.requireMembership().host.uid]?.recipient(of: item.kind)
-        == caller.name
+      host.records.retirements[try plan.requireMembership().host.uid]?.isRecipient(
+        caller.name, of: item) == true
     else { throw HostList.Rejection("\(caller.name) is not the recipient of this host's data") }
     // An add-on stops before its data is read, so that the copy has everything that it
     // acknowledged.
@@ -134,6 +143,8 @@ public struct HostRetirement: Hashable, JSONRecord {
     let stop = addOn.map {
       AddOnHostFiles(addOn: $0, plan: plan, directory: host.directory).stopProcess
     }
-    return [stop.map { [.lockCommands(), $0] } ?? [], .data(.serve(item, request))]
+    return [
+      stop.map { [.lockCommands(), $0] } ?? [], .data(.serve(item, request, to: caller.name)),
+    ]
   }
 }

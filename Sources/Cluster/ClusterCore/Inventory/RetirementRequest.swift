@@ -1,6 +1,7 @@
 import AddOnBundles
 import Base
 import EtcdAPI
+import ImageStoreCore
 import JSON
 import KubeClientCore
 import Objects
@@ -44,10 +45,14 @@ public struct RetirementRequest: Sendable {
       guard let uid = host.records.hostList[name]?.uid, host.records.retirements[uid] != nil else {
         throw CommandError("\(name) is not being retired", advice: "see 'keelson hosts'")
       }
+      // An interrupted move keeps the pods from starting, until a move to the current node.
+      let unblock = HostStep.listClaims.then { host in
+        let blocked = host.store.objects.objects(.persistentVolume).map(LocalVolume.init)
+          .filter { $0.node == name && $0.isBlocked }.compactMap(\.claim)
+        return .when(!blocked.isEmpty, .data(.moveClaims(blocked, toNode: name)))
+      }
       return [
-        .updateObject(ObjectKey(.node, name: name)) {
-          $0.editMember("spec") { $0["unschedulable"] = nil }
-        },
+        setCordon(false), unblock,
         .store(
           .commit(TxnRequest(success: [.delete(Bytes(ClusterRecords.retirementsPrefix + uid))]))),
         .output(
@@ -59,6 +64,12 @@ public struct RetirementRequest: Sendable {
       HostStep.file(.readAll).check { _ in try plan.requireControlPlane() },
       .withStore(of: plan, cancel),
     ]
+  }
+
+  private func setCordon(_ isOn: Bool) -> HostStep {
+    .updateObject(ObjectKey(.node, name: name)) {
+      $0.editMember("spec") { $0["unschedulable"] = isOn ? true : nil }
+    }
   }
 
   private func retire(_ host: HostState) throws -> HostStep {
@@ -76,6 +87,12 @@ public struct RetirementRequest: Sendable {
       of: target, on: retirement.node,
       by: retirement.missingItems(of: inventory, on: retirement.node, which: target))
     try requireQuorum(without: record, host)
+    // A host without the node role has a Node if it runs the agent as a sidecar.
+    let hasNode = host.store.objects[ObjectKey(.node, name: name)] != nil
+    // After a failed move, the pods can start only on this node.
+    let move = moveClaims(retirement, record).recovering {
+      [setCordon(false).ignoringErrors, .fail($0)]
+    }
     let isResumed = host.records.retirements[record.uid] != nil
     // The member of this host stops when it is removed.
     let others = hosts.servers.hosts(with: .store, excluding: name).map {
@@ -86,18 +103,15 @@ public struct RetirementRequest: Sendable {
         !isResumed, .data(.confirm("the retirement", effect: describe(retirement, inventory, host)))
       ),
       save(retirement, of: record),
-      .updateObject(ObjectKey(.node, name: name)) {
-        $0.editMember("spec") { $0["unschedulable"] = true }
-      },
+      setCordon(true),
       .report("host \(name)", "is retiring; after an interruption, run this command again"),
-      awaitCopies(of: [.image], retirement, record), moveClaims(retirement, record),
+      awaitCopies(of: [.image], retirement, record), move,
       awaitCopies(of: [.addOn, .backup], retirement, record),
       .when(
-        record.roles.contains(.node),
+        hasNode,
         [.data(.evictPods(ofNode: name, timeout: drainTimeout)), .report("pods", "evicted")]),
       // A pod may have created data until it stopped.
-      moveClaims(retirement, record),
-      awaitCopies(of: [.image, .addOn, .backup], retirement, record),
+      move, awaitCopies(of: [.image, .addOn, .backup], retirement, record),
       .withStore(of: plan, at: others, HostRemoval.remove(record, from: hosts)),
       .output("To delete its keys and store data, run 'keelson reset' on \(name).\n"),
     ]
@@ -191,7 +205,25 @@ public struct RetirementRequest: Sendable {
         advice: "see 'keelson status'")
     }
     retirement.controlPlane = controlPlane
+    retirement.sharedImages = sharedImages(in: inventory, host.store.objects)
+    if !retirement.sharedImages.isEmpty {
+      retirement.otherNodes = nodes.map(\.name).filter { $0 != retirement.node }
+    }
     return retirement
+  }
+
+  /// Returns the host's own images that are used by pods that no volume ties to one node.
+  private func sharedImages(in inventory: HostInventory, _ objects: ClusterView) -> [String] {
+    let claims = objects.claims(onNode: name)
+    let used = objects.evictablePods(onNode: name)
+      .filter { !$0.claimNames.contains { claims.contains($0.description) } }
+      .flatMap { pod in
+        ["initContainers", "containers"].flatMap { pod.json["spec"]?[$0]?.array ?? [] }
+      }
+      .compactMap { try? ImageReference($0["image"]?.string ?? "") }
+    return inventory.items.filter { item in
+      item.kind == .image && (try? ImageReference(item.name)).map(used.contains) == true
+    }.map(\.name)
   }
 
   /// Fails now, before anything moves, if the store would reject the removal of the member.
@@ -221,6 +253,10 @@ public struct RetirementRequest: Sendable {
     let parts: [(action: String, names: [String], detail: String)] = [
       ("moves the PVCs", view.claims(onNode: name), " to \(retirement.node)"),
       ("copies the images", names(.image), " to \(retirement.node)"),
+      (
+        "also copies", retirement.otherNodes.isEmpty ? [] : retirement.sharedImages,
+        " to the other nodes"
+      ),
       ("moves the add-ons", names(.addOn), " to \(retirement.controlPlane)"),
       (
         "copies the backups", names(.backup).isEmpty ? [] : ["(\(names(.backup).count))"],
@@ -292,9 +328,13 @@ public struct RetirementRequest: Sendable {
   ) -> HostStep {
     let names = retirement.recipients
     let observe = HostStep.decide { host in
-      [.peer(.fetchHealth(plan, [record] + names.compactMap { host.records.hostList[$0] })), step]
+      let recipients = names.compactMap { host.records.hostList[$0] }
+      return [.store(.readRecords), .peer(.fetchHealth(plan, [record] + recipients)), step]
     }
     return observe.repeating(within: .seconds(7 * 86_400), every: .milliseconds(500)) { host in
+      guard host.records.retirements[record.uid] != nil else {
+        throw CommandError("the retirement of \(name) was canceled")
+      }
       for name in [name] + names {
         guard let report = host.reports[name] else {
           throw CommandError(

@@ -39,7 +39,8 @@ public struct UniqueData: Hashable, Sendable {
       claims.isEmpty
         ? nil
         : "Pods that use these PVCs stay pending until a host of that name joins with the data. If "
-          + "it is lost, restore them with 'keelson restore --claim', or delete them.",
+          + "it is lost, restore them with 'keelson restore FILE --claim PVC --node NODE', or delete "
+          + "them.",
       names(of: .addOn).isEmpty
         ? nil : "Run 'keelson addon enable' for each add-on on another host.",
     ]

@@ -152,8 +152,9 @@ public enum DataEffect: Sendable {
   case copyStore(to: ClusterPlan, from: ClusterPlan)
   /// Asks the user, unless the command was given `--yes`.
   case confirm(String, effect: String)
-  /// Lists the files that `purge` would destroy, and asks the user.
-  case confirmPurge(ClusterPlan?)
+  /// Lists the files that `purge` would destroy, and asks the user. With `keepsImages`, images that
+  /// were built or loaded count as data.
+  case confirmPurge(ClusterPlan?, keepsImages: Bool = false)
   /// Deletes the files of the stopped cluster.
   case purge
   /// Builds the members' data from the archive of a restore, beside their current data.
@@ -174,7 +175,7 @@ public enum DataEffect: Sendable {
   /// Copies an item of a retiring host's inventory to this host.
   case fetch(HostInventory.Item, from: Host)
   /// Sets `response` to a part of an item of this host's inventory.
-  case serve(HostInventory.Item, JSONValue)
+  case serve(HostInventory.Item, JSONValue, to: String)
   case moveClaims([String], toNode: String)
   case evictPods(ofNode: String, timeout: Duration)
 }

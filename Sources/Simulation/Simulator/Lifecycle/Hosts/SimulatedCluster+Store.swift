@@ -64,6 +64,10 @@ extension SimulatedCluster {
     case .readRecords: state.store.records = stores[index].records
     case .read(let request) where request.key == LeaderElections.request.key:
       state.store.range.kvs = candidates(in: index)
+    // The role of a worker node does not allow this.
+    case .read(let request)
+    where !hosts[host].roles.isServer && request.key.hasPrefix("/registry/"):
+      throw CommandError("etcdserver: permission denied")
     case .read(let request): state.store.range = stores[index].range(request.key, request.rangeEnd)
     case .watch(let request):
       state.store.batch = (revision, try stores[index].nextEvents(for: request))
