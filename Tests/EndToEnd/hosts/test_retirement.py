@@ -78,13 +78,14 @@ class Node(Case):
 
     @lab.slow(40)
     def test_a_node_that_lacks_the_data_of_a_claim_is_not_reported_as_healthy_or_restored(self):
-        host = self.machine(1)
-        host.run("keelson up --members 1")
+        host, node = self.machine(1), self.machine(2)
+        host.run("keelson init --roles store,control-plane")
+        node.join(host)
         shop.apply(host, CLAIM, lab.pod("db", terminationGracePeriodSeconds=0, **WITH_CLAIM))
         host.kubectl("wait", "--for=condition=Ready", "pod/db")
         host.run("keelson backup /backup.tar --plaintext --volumes")
         host.kubectl("delete", "pod/db")
-        host.run("for volume in /var/lib/keelson/nodes/n1/volumes/pvc-*; do umount $volume/files || true; rm -r $volume; done")
+        node.run("for volume in /var/lib/keelson/nodes/h2/volumes/pvc-*; do umount $volume/files || true; rm -r $volume; done")
         lab.until(lambda: "ClaimWithoutData" in host.run("keelson status || true"), host.logs)
         self.assertIn("--claim", host.fails("keelson restore /backup.tar --volumes-only"))
         host.run("keelson restore /backup.tar --claim default/data --yes")
