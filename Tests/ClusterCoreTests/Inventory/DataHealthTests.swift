@@ -11,7 +11,8 @@ import Testing
 
 extension HealthSnapshot {
   fileprivate mutating func setObjects(_ list: InventoryObject...) throws {
-    let nodes = hosts.flatMap(\.nodes).map { InventoryObject(.node, "Node", $0.name) }
+    let ready: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "True"]]]]
+    let nodes = hosts.flatMap(\.nodes).map { InventoryObject(.node, "Node", $0.name, ready) }
     objects = ClusterView(try (nodes + list).map { try $0.stored })
   }
 

@@ -75,7 +75,7 @@ private struct Conversion {
     #expect(conversion.isUntouched == (node == "n2"))
   }
 
-  @Test func `a volume on a node that is deleted is an obstacle`() throws {
+  @Test func `a volume on a node that is deleted prevents a conversion`() throws {
     let volume: JSONValue = [
       "apiVersion": "v1", "kind": "PersistentVolume",
       "metadata": ["name": "data", "annotations": ["keelson.dev/node": "n2"]],
