@@ -12,7 +12,8 @@ import Testing
 extension HealthSnapshot {
   fileprivate mutating func setObjects(_ list: InventoryObject...) throws {
     let ready: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "True"]]]]
-    let nodes = hosts.flatMap(\.nodes).map { InventoryObject(.node, "Node", $0.name, ready) }
+    let nodes = hosts.flatMap { $0.report?.nodes ?? $0.nodes }
+      .map { InventoryObject(.node, "Node", $0.name, ready) }
     objects = ClusterView(try (nodes + list).map { try $0.stored })
   }
 
@@ -109,7 +110,11 @@ extension HealthSnapshot {
   mutating func `report a claim whose node lacks its data, unless it is new`(
     hasData: Bool, ageSeconds: Int64, ids: [String]
   ) throws {
-    if hasData { addDirectory("pvc-1") } else { snapshot.edit(3) { $0.inventory = HostInventory() } }
+    if hasData {
+      addDirectory("pvc-1")
+    } else {
+      snapshot.edit(3) { $0.inventory = HostInventory() }
+    }
     let volume = InventoryObject.volume("pvc-1", on: "n1", claim: "shop/db")
     var fields = try #require(volume.json.object)
     let created = ClusterHealth(snapshot).now.later(by: .seconds(-ageSeconds))

@@ -116,8 +116,7 @@ import Testing
 
   // MARK: - The supervisor
 
-  @Test func `a running supervisor resets its backoff, and no second one starts`() throws
-  {
+  @Test func `a running supervisor resets its backoff, and no second one starts`() throws {
     try host.run(processes.startSupervisor())
     #expect(host.files[directory.backoffResetFile] != nil)
     #expect(!host.names.contains("process.startSupervisor"))

@@ -162,7 +162,8 @@ private func advance(_ task: inout HostTask, _ trace: inout [String], limit: Int
     #expect(error.advice == "try again")
   }
 
-  @Test func `a step that needs the plan explains how to create a cluster if there is none`() throws {
+  @Test func `a step that needs the plan explains how to create a cluster if there is none`() throws
+  {
     host.files = [:]
     let error = try host.failure(of: .withPlan { _, _ in .report("plan", "stale") })
     #expect(error.message == "no cluster in /k" && error.advice.contains("keelson up"))

@@ -60,7 +60,8 @@ private struct Conversion {
     #expect(stopped.isUntouched && running.isUntouched)
   }
 
-  @Test(arguments: ["n1", "n2"]) func `only the pods of a node that is deleted prevent a conversion`(
+  @Test(arguments: ["n1", "n2"])
+  func `only the pods of a node that is deleted prevent a conversion`(
     node: String
   ) throws {
     let pod: JSONValue = [
