@@ -144,13 +144,13 @@ extension MembershipHosts {
   func `an address in use is accepted only if this cluster holds it`(isOurs: Bool) throws {
     let hosts = try Hosts(.small)
     hosts.cluster.script = { effect, state in
-      if case .network(.checkAddressUnused) = effect { throw CommandError("address in use") }
+      if case .network(.probeAddresses(let all, _)) = effect { state.network.usedAddresses = all }
       guard case .peer(.probeAPIAddress) = effect else { return false }
       state.readiness = isOurs ? .notReady("starting") : .unreachable("another certificate")
       return true
     }
     let step = up { $0.apiAddress = address }
-    guard isOurs else { return #expect(hosts.refusal(of: step, on: 0).contains("address in use")) }
+    guard isOurs else { return #expect(hosts.refusal(of: step, on: 0).contains("already in use")) }
     try hosts.cluster.run(step)
     #expect(try hosts.cluster.plan().membership?.apiAddress == address)
   }

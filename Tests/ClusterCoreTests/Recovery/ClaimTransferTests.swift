@@ -94,6 +94,28 @@ import Testing
     #expect(try data == ["h0/a", "h0/b"] && locations() == ["h0", "h0"])
   }
 
+  @Test(arguments: [true, false])
+  func `a move waits for a slow agent as long as it is healthy`(isHealthy: Bool) throws {
+    var waits = 0
+    cluster.script = { [unowned self] effect, state in
+      if case .recovery(.requestCopy) = effect { waits = 50 }
+      if case .recovery(.upload) = effect { #expect(waits == 0) }
+      if case .recovery(.checkAgent) = effect, waits == 20, !isHealthy {
+        throw CommandError("hung")
+      }
+      guard case .recovery(.awaitResponse) = effect else { return try perform(effect, &state) }
+      waits = max(0, waits - 1)
+      state.recovery.isAwaitingAgent = waits > 0
+      return true
+    }
+    if isHealthy {
+      try cluster.run(move())
+    } else {
+      #expect(try cluster.failure(of: move()).contains("hung"))
+    }
+    #expect(try locations() == (isHealthy ? ["h1", "h1"] : ["h0", "h0"]))
+  }
+
   @Test func `a repeated move reports the old data that a killed one has left`() throws {
     let start = cluster.world
     try cluster.run(move())

@@ -25,6 +25,35 @@ import Testing
     }
   }
 
+  /// The machines are the last bytes of their addresses. Each responds only to the last probe.
+  @Test(
+    arguments: [
+      ([], nil), ([200], "API virtual IP"), ([210], nil), ([1], nil),
+      ([1, 210], "load balancer IP"),
+    ] as [([UInt32], String?)])
+  func `a new host refuses the addresses that the old cluster still uses`(
+    machines: [UInt32], problem: String?
+  ) throws {
+    var plan = try cluster.plan()
+    let (own, network) = try #require(plan.membership.map { ($0.host, $0.hostNetwork) })
+    func address(_ last: UInt32) -> IPv4Address { IPv4Address(bits: network.first.bits + last) }
+    let old = Host(name: "old", address: address(1), roles: own.roles)
+    plan.membership?.apiAddress = address(200)
+    plan.controllerFlags[ClusterPlan.addressPoolFlag] = "\(address(210))/32"
+    var probes = 0
+    cluster.script = { effect, state in
+      guard case .network(.probeAddresses(let addresses, _)) = effect else { return false }
+      probes += 1
+      if probes == 8 { state.network.usedAddresses = addresses.intersection(machines.map(address)) }
+      return true
+    }
+    let check = try HostRestore(to: plan, hosts: nil, oldHosts: [old]).checkAddresses(
+      isForced: false)
+    guard let problem else { return _ = try cluster.run(check) }
+    let rejection = #expect(throws: RestoreRejection.self) { try cluster.run(check) }
+    #expect(rejection?.message.contains(problem) == true)
+  }
+
   @Test func `a new host becomes the only server, and the worker node stays registered`() throws {
     let old = try #require(cluster.world.hosts[0].record)
     let host = try scenario.replaceServers()

@@ -41,13 +41,13 @@ extension HostShell {
       // some are still listed with their old addresses.
       let peer = try peers.first { try preflight.nonLocalPeerProblems($0).isEmpty } ?? peers.first
       try preflight.run(towards: peer, changing: old)
-    case .checkAddressUnused(let membership):
-      try Self.requireUnused(membership.apiAddress) {
-        try !AddressConflictDetector.addressesInUse(among: [$0], onLinkOf: membership.host.address)
-          .isEmpty
-      }
+    case .probeAddresses(let addresses, let source):
+      let used = try AddressConflictDetector.addressesInUse(among: addresses, onLinkOf: source)
+      state.network.usedAddresses.formUnion(used)
     case .checkAPIPortUnused(let membership):
-      try Self.requireUnused(membership.apiAddress, isUsed: Self.responds)
+      if let address = membership.apiAddress, Self.responds(at: address) {
+        throw CommandError.apiAddressInUse(address)
+      }
     case .create(let plan): try ClusterNetwork(plan, directory: directory).create()
     case .remove(let plan): try ClusterNetwork(plan, directory: directory).remove()
     case .probePodNetwork(let index): try podNetworkCheck?.probes[index]()
@@ -82,14 +82,6 @@ extension HostShell {
     podNetworkCheck = check
     let summary = try check.prepare(first, last, hosts: names)
     state.network.podTest = (check.probes.count, summary)
-  }
-
-  private static func requireUnused(_ address: IPv4Address?, isUsed: (IPv4Address) throws -> Bool)
-    throws
-  {
-    guard let address, try isUsed(address) else { return }
-    throw CommandError(
-      "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
   /// Returns whether a host accepts or refuses a connection, which a host on the link does

@@ -10,6 +10,7 @@ import NodeAgentCore
 struct RecoveryResources {
   var archive: BackupArchive?
   var writer: BackupWriter?
+  fileprivate var request: AgentVolumeClient.Request?
   fileprivate var processes: [Process] = []
 
   /// If a kill fails, the process is still terminated when this process exits.
@@ -24,13 +25,26 @@ extension HostShell {
     func agent(_ node: String) throws -> AgentVolumeClient {
       try AgentVolumeClient(nodes[node], plan: files.requirePlan(), directory: directory)
     }
+    func takeRequest() -> AgentVolumeClient.Request {
+      guard let request = recovery.request.take() else { preconditionFailure("no request is open") }
+      return request
+    }
     switch effect {
-    case .checkAgent(let node): try agent(node).checkHealth()
+    case .checkAgent(let node):
+      // A failure ends the open request.
+      let request = recovery.request.take()
+      try agent(node).checkHealth()
+      recovery.request = request
     case .request(let action, let volume, let parameters, let node):
-      state.response = try agent(node).send(action, volume: volume, parameters)
-    case .upload(let upload, let source):
+      recovery.request = try agent(node).start(action, volume: volume, parameters)
+    case .requestCopy(let volume, let node):
+      recovery.request = try agent(node).startCopy(of: volume)
+    case .awaitResponse:
+      state.recovery.isAwaitingAgent = recovery.request?.hasResponse(within: .seconds(2)) == false
+    case .readResponse: state.response = try takeRequest().readJSON()
+    case .upload(let upload):
       let stream = UploadStream(upload, to: try agent(upload.node), steps: steps)
-      _ = try agent(source).download(upload.volume, write: stream.write)
+      _ = try takeRequest().readArchive(write: stream.write)
       state.recovery.uploadedBytes[upload.volume] = try stream.flush()
     case .uploadEntries(let uploads):
       var streams: [UploadStream] = []
@@ -47,9 +61,10 @@ extension HostShell {
       }
     case .backUp(let volume, let entry, let isNodeStopped):
       let node = NodeDirectory(directory.nodePath(volume.node))
-      state.recovery.copiedVolumes = try backUp(
-        volume.name, as: entry,
-        from: isNodeStopped ? node.archiveVolume : agent(volume.node).download)
+      state.recovery.copiedVolumes = try backUp(volume.name, as: entry) { write in
+        try isNodeStopped
+          ? node.archiveVolume(volume.name, write: write) : takeRequest().readArchive(write: write)
+      }
     case .startProcess(let arguments, let path):
       let log = try Files.open(path, [.write, .create])
       var program = ProcessSpecification(arguments[0], Array(arguments.dropFirst()))
@@ -66,11 +81,11 @@ extension HostShell {
   /// Copies a volume into a new archive entry, and returns the names of all volumes in that entry.
   private func backUp(
     _ volume: String, as entry: String,
-    from download: (String, (Bytes) throws -> Void) throws -> [String]
+    from download: ((Bytes) throws -> Void) throws -> [String]
   ) throws -> [String] {
     var pendingEntry: String? = entry
     do {
-      let names = try download(volume) { bytes in
+      let names = try download { bytes in
         try BackupWriter.Failure.wrappingErrors {
           if let entry = pendingEntry.take() { try recovery.writer?.beginEntry(entry) }
           try recovery.writer?.write(bytes)
@@ -106,7 +121,7 @@ private final class UploadStream {
   /// Returns the size of everything that has been sent.
   func flush() throws -> Int {
     let part = pending.take()
-    _ = try agent.send("upload", volume: volume, ["id": id, "offset": "\(sentBytes)"], body: part)
+    try agent.upload(part, of: volume, ["id": id, "offset": "\(sentBytes)"])
     progress.addProcessedBytes(part.count)
     sentBytes += part.count
     return sentBytes

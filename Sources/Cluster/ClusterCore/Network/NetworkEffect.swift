@@ -16,9 +16,10 @@ public enum NetworkEffect: Sendable {
   case checkSupport(ClusterPlan)
   /// Throws if this host cannot run its roles. `peers` are hosts of the cluster.
   case preflight(ClusterPlan, peers: [IPv4Address], changing: ClusterPlan?)
-  /// Throws if another machine on the link has the API virtual IP.
-  case checkAddressUnused(HostMembership)
-  /// Throws if a machine accepts or refuses connections to the API virtual IP, which is quicker.
+  /// Sends one ARP probe for each address from the link of `from`, and waits briefly for replies.
+  /// Adds to `network.usedAddresses`.
+  case probeAddresses(Set<IPv4Address>, from: IPv4Address)
+  /// Throws if a machine accepts or refuses connections to the API virtual IP.
   case checkAPIPortUnused(HostMembership)
   case create(ClusterPlan)
   case remove(ClusterPlan)
@@ -41,6 +42,7 @@ extension HostState {
     /// Nil if there is no route.
     public var sourceAddress: IPv4Address?
     public var membership: HostMembership?
+    public var usedAddresses: Set<IPv4Address> = []
     public var usedPorts: Set<UInt16> = []
     /// Free ports, each of which is followed by two more free ports.
     public var sparePorts: [UInt16] = []
@@ -58,7 +60,24 @@ extension HostState {
   }
 }
 
+extension CommandError {
+  public static func apiAddressInUse(_ address: IPv4Address) -> CommandError {
+    CommandError(
+      "the address \(address) is already in use", advice: "set --api-address to an unused address")
+  }
+}
+
 extension HostStep {
+  /// Sets `network.usedAddresses` to the addresses that other machines on the link have. It probes
+  /// for two seconds, which is longer than an address takes to move between hosts.
+  static func findUsed(among addresses: Set<IPv4Address>, onLinkOf host: Host) -> HostStep {
+    let probe = HostStep.network(.probeAddresses(addresses, from: host.address))
+    return [
+      .update { $0.network.usedAddresses = [] },
+      .forEach(0..<8) { _ in .decide { .when($0.network.usedAddresses != addresses, probe) } },
+    ]
+  }
+
   /// Tests the pod network with real packets, and sets `network.podTest`. Throws if a connection
   /// still fails after `timeout`.
   public static func testPodNetwork(

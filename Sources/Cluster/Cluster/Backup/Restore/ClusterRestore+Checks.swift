@@ -1,15 +1,11 @@
 import Base
 import ClusterCore
 import CommandKit
-import Daemons
-import EventLoop
 import Linux
 import Netlink
-import NetworkModel
 
 /// The checks of the host and its network that run before a restore changes anything.
 extension ClusterRestore {
-  private static let probedAddressesMax = 1024
 
   func checkHost() throws {
     guard target.hosts != nil else { return try checkPorts() }
@@ -41,29 +37,6 @@ extension ClusterRestore {
       throw CommandError(
         "cannot restore \(archive.name): port \(used.port), required by \(used.process), is in use",
         advice: "stop the process that uses the port, such as the cluster that was backed up")
-    }
-  }
-
-  /// Throws if another host has the API virtual IP, or if the old cluster has a load balancer IP.
-  /// ARP also finds a host behind an IP firewall.
-  func checkAddresses(isForced: Bool) throws {
-    guard let membership = target.plan.membership else { return }
-    let pool = try BalancerFlags.parseAddressPool(
-      target.plan.controllerFlags[BalancerFlags.pool] ?? "")
-    let balancers = (0..<(isForced ? 0 : 1 << 16)).lazy
-      .compactMap { membership.hostNetwork.subnet($0, prefixLength: 32)?.first }
-      .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax).map(\.self)
-    let servers = balancers.isEmpty ? [] : target.oldHosts.filter(\.roles.isServer).map(\.address)
-    let used = try AddressConflictDetector.addressesInUse(
-      among: Set(Array(balancers) + servers + [membership.apiAddress].compactMap(\.self)),
-      onLinkOf: membership.host.address)
-    if let address = membership.apiAddress, used.contains(address) {
-      throw RestoreRejection.apiAddressInUse(address)
-    }
-    // Worker nodes keep their load balancer IPs even if all servers are lost, so this is a conflict
-    // only if an old server responds.
-    if servers.contains(where: used.contains), let address = balancers.first(where: used.contains) {
-      throw RestoreRejection.balancerAddressInUse(address)
     }
   }
 

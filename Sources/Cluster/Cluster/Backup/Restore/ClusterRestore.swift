@@ -38,6 +38,9 @@ struct ClusterRestore {
       let planned = try restore.plan(&observed, replacing: existing, values: values)
       (shell.restore, shell.values) = (restore, values)
       let host = HostRestore(to: target.plan, hosts: target.hosts, oldHosts: target.oldHosts)
+      if observed.isNewHost, planned.contains(.installFiles) {
+        try await shell.run(host.checkAddresses(isForced: observed.isForced))
+      }
       let state = try await shell.run(host.steps(planned, from: archive.manifest))
       return (target, state.recovery.lacksHostData)
     } catch let rejection as RestoreRejection {
@@ -46,7 +49,7 @@ struct ClusterRestore {
     }
   }
 
-  /// Completes the observations, and runs all checks before anything is changed.
+  /// Completes the observations, and checks the host before anything is changed.
   private func plan(
     _ observed: inout RestoreObservedState, replacing existing: ClusterPlan?, values: FlagValues
   ) throws -> [RestoreStep] {
@@ -61,9 +64,6 @@ struct ClusterRestore {
     let planned = try RestorePlan.steps(for: observed)
     try checkFlagFiles()
     if existing == nil { try checkHost() }
-    if observed.isNewHost, planned.contains(.installFiles) {
-      try checkAddresses(isForced: observed.isForced)
-    }
     for warning in target.warnings { printError("Warning: \(warning)") }
     return planned
   }

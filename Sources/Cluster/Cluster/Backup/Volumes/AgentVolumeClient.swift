@@ -19,12 +19,6 @@ struct AgentVolumeClient {
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// The timeout allows for the node to make its local copy.
-  private static let copyTimeout = Duration.seconds(3600)
-
-  private final class Response {
-    var events = Deque<HTTPStreamEvent>()
-  }
 
   init(_ node: StoredObject?, plan: ClusterPlan, directory: ClusterDirectory) throws {
     guard let node else { throw CommandError("the Node does not exist") }
@@ -41,54 +35,35 @@ struct AgentVolumeClient {
   }
 
   func checkHealth() throws {
-    let (response, connection) = startRequest("GET", "/healthz")
-    defer { connection.cancel() }
-    _ = try nextEvent(of: response, within: Self.responseTimeout)
+    _ = try Request("GET", "/healthz", by: self).nextEvent(within: Self.responseTimeout)
   }
 
-  /// Passes a tar archive of the volume to `write`. Returns the volumes in the archive, which also
-  /// has those that share a pod with this one.
-  func download(_ volume: String, write: (Bytes) throws -> Void) throws -> [String] {
-    let (response, connection) = startRequest("POST", "/volumes/" + volume)
-    defer { connection.cancel() }
-    while !loop.run(atMost: .seconds(2), until: { !response.events.isEmpty }) { try checkHealth() }
-    guard case .head(let status, let fields) = try nextEvent(of: response, within: .zero) else {
-      preconditionFailure("a response begins with its head")
-    }
-    if status == .ok, let names = fields["keelson-volumes"] {
-      while case .body(let part) = try nextEvent(of: response, within: Self.stallTimeout) {
-        try write(part)
-      }
-      return names.text.split(byte: ",").map(String.init)
-    }
-    var body = ByteBuffer()
-    while body.count < 1000,
-      case .body(let part) = try nextEvent(of: response, within: Self.responseTimeout)
-    {
-      body.write(part)
-    }
-    let error = Self.commandError(status, body: body.take())
-    throw status == .tooManyRequests ? NodeBusyError(error.message) : error
+  /// Starts one of the node agent's requests that replace a volume.
+  func start(_ action: String, volume: String, _ parameters: [String: String]) -> Request {
+    Request("POST", Self.target(action, volume, parameters), timeout: .seconds(86_400), by: self)
   }
 
-  /// Sends one of the node agent's requests that replace a volume, and returns the response.
-  func send(_ action: String, volume: String, _ parameters: [String: String], body: Bytes = Bytes())
-    throws -> JSONValue
+  /// The timeout allows for the node to make its local copy.
+  func startCopy(of volume: String) -> Request {
+    Request("POST", "/volumes/" + volume, timeout: .seconds(3600), by: self)
+  }
+
+  /// Sends a part of an archive. All parts use the same connection.
+  func upload(_ part: Bytes, of volume: String, _ parameters: [String: String]) throws {
+    var outcome: HTTPClient.Outcome?
+    let request = HTTPClient.Request("POST", Self.target("upload", volume, parameters), body: part)
+    client.send(request, to: server, timeout: Self.stallTimeout) { outcome = $0 }
+    _ = loop.run(atMost: Self.stallTimeout) { outcome != nil }
+    let response = try (outcome ?? .failure(.timedOut)).mapError(Self.commandError).get()
+    if response.status != .ok { throw Self.commandError(response.status, body: response.body) }
+  }
+
+  private static func target(_ action: String, _ volume: String, _ parameters: [String: String])
+    -> String
   {
     var query = URLQuery()
     for (name, value) in parameters { query.append(name, value) }
-    var outcome: HTTPClient.Outcome?
-    let request = HTTPClient.Request(
-      "POST", "/volumes/\(volume)/\(action)\(query.encoded)", body: body)
-    client.send(request, to: server, timeout: body.isEmpty ? .seconds(86_400) : Self.copyTimeout) {
-      outcome = $0
-    }
-    while !loop.run(atMost: Self.responseTimeout, until: { outcome != nil }) { try checkHealth() }
-    let response = try (outcome ?? .failure(.timedOut)).mapError(Self.commandError).get()
-    guard response.status == .ok else {
-      throw Self.commandError(response.status, body: response.body)
-    }
-    return response.body.json ?? .null
+    return "/volumes/\(volume)/\(action)\(query.encoded)"
   }
 
   private static func commandError(_ error: HTTPClientError) -> CommandError {
@@ -96,24 +71,70 @@ struct AgentVolumeClient {
       "the request to the node agent failed: \(error)", advice: "check that the node is running")
   }
 
-  private static func commandError(_ status: StatusCode, body: Bytes) -> CommandError {
-    let message = body.text.prefix(1000).filter { !$0.isNewline }
-    return CommandError(message.isEmpty ? "HTTP status \(status.rawValue)" : String(message))
+  private static func commandError(_ status: StatusCode, body: Bytes) -> any Error {
+    let text = body.text.prefix(1000).filter { !$0.isNewline }
+    let message = text.isEmpty ? "HTTP status \(status.rawValue)" : String(text)
+    return status == .tooManyRequests ? NodeBusyError(message) : CommandError(message)
   }
+}
 
-  private func startRequest(_ method: Bytes, _ target: String) -> (Response, HTTPConnection) {
-    let (request, response) = (HTTPClient.Request(method, target), Response())
-    let connection = client.stream(request, to: server, headTimeout: Self.copyTimeout) {
-      response.events.append($0)
+extension AgentVolumeClient {
+  /// A request whose response has not been read. Its connection closes when it is destroyed.
+  final class Request {
+    private let loop: EventLoop
+    private var events = Deque<HTTPStreamEvent>()
+    private var connection: HTTPConnection?
+
+    fileprivate init(
+      _ method: Bytes, _ target: String, timeout: Duration = responseTimeout,
+      by agent: AgentVolumeClient
+    ) {
+      loop = agent.loop
+      connection = agent.client.stream(
+        .init(method, target), to: agent.server, headTimeout: timeout
+      ) {
+        [weak self] in self?.events.append($0)
+      }
     }
-    return (response, connection)
-  }
 
-  private func nextEvent(of response: Response, within timeout: Duration) throws -> HTTPStreamEvent
-  {
-    _ = loop.run(atMost: timeout) { !response.events.isEmpty }
-    let event = response.events.popFirst() ?? .failed(.timedOut)
-    guard case .failed(let error) = event else { return event }
-    throw Self.commandError(error)
+    deinit { connection?.cancel() }
+
+    func hasResponse(within timeout: Duration) -> Bool {
+      loop.run(atMost: timeout) { !events.isEmpty }
+    }
+
+    func readJSON() throws -> JSONValue {
+      _ = try readHead()
+      return try readDocument().json ?? .null
+    }
+
+    /// Passes a tar archive to `write`, and returns the names of the volumes in it.
+    func readArchive(write: (Bytes) throws -> Void) throws -> [String] {
+      guard let names = try readHead()["keelson-volumes"] else { return [] }
+      while case .body(let part) = try nextEvent(within: stallTimeout) { try write(part) }
+      return names.text.split(byte: ",").map(String.init)
+    }
+
+    private func readHead() throws -> HeaderFields {
+      guard case .head(let status, let fields) = try nextEvent(within: responseTimeout) else {
+        preconditionFailure("a response begins with its head")
+      }
+      guard status == .ok else { throw commandError(status, body: try readDocument()) }
+      return fields
+    }
+
+    private func readDocument() throws -> Bytes {
+      var body = ByteBuffer()
+      while body.count < 1 << 20, case .body(let part) = try nextEvent(within: responseTimeout) {
+        body.write(part)
+      }
+      return body.take()
+    }
+
+    fileprivate func nextEvent(within timeout: Duration) throws -> HTTPStreamEvent {
+      let event = (hasResponse(within: timeout) ? events.popFirst() : nil) ?? .failed(.timedOut)
+      guard case .failed(let error) = event else { return event }
+      throw commandError(error)
+    }
   }
 }

@@ -97,7 +97,7 @@ struct VolumeRestore {
       let agent = try? AgentVolumeClient(node, plan: plan, directory: shell.directory)
       if isRunning[owner] == nil { isRunning[owner] = (try? agent?.checkHealth()) != nil }
       if isRunning[owner] == true {
-        let found = try? agent?.send("inspect", volume: volume.name, [:])
+        let found = try? agent?.start("inspect", volume: volume.name, [:]).readJSON()
         if let found, VolumeData(found, on: owner) == nil, !volume.isReleased,
           objects[ObjectKey(.persistentVolume, name: volume.name)] != nil
         {

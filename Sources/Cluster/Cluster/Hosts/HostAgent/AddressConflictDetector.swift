@@ -27,23 +27,19 @@ final class AddressConflictDetector: EventSource {
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  /// Returns the addresses that other hosts are using. Blocks for two seconds, which is longer than
-  /// an address takes to move between hosts.
+  /// Returns the addresses that other hosts are using. Blocks for up to 250 ms.
   static func addressesInUse(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address)
     throws
     -> Set<IPv4Address>
   {
-    guard !addresses.isEmpty, case let link = try NetworkLink.findByAddress(hostAddress),
-      link.hardwareAddress.count == 6
-    else { return [] }
+    let link = try NetworkLink.findByAddress(hostAddress)
+    guard link.hardwareAddress.count == 6 else { return [] }
     let loop = try EventLoop()
     var used: Set<IPv4Address> = []
     let detector = try AddressConflictDetector(addresses, on: link, loop: loop) { used.insert($0) }
     defer { detector.close() }
-    for _ in 0..<8 where used != addresses {
-      detector.probe()
-      _ = loop.run(atMost: .milliseconds(250)) { used == addresses }
-    }
+    detector.probe()
+    _ = loop.run(atMost: .milliseconds(250)) { used == addresses }
     return used
   }
 

@@ -76,7 +76,9 @@ public struct ClaimTransfer: Sendable {
   private var copyData: HostStep {
     let copy = HostStep.decide { host in
       switchClaims(keeping: Set(host.recovery.data.keys)) { move in
-        let send = HostStep.recovery(.upload(upload(of: move), fromNode: move.source))
+        let send: HostStep = [
+          .requestCopy(of: move.volume.name, on: move.source), .recovery(.upload(upload(of: move))),
+        ]
         return [connect(to: move.source), send.retryingWhileNodeIsBusy]
       }
     }
@@ -237,7 +239,7 @@ public struct ClaimTransfer: Sendable {
       var parameters = ["id": id, "source": source, "capacity": "\(volume.capacityBytes)"]
       parameters["size"] = "\(host.recovery.uploadedBytes[volume.name] ?? 0)"
       parameters["unlimitedReason"] = volume.unlimitedReason
-      return .recovery(.request("install", volume: volume.name, parameters, node: move.target))
+      return .request("install", volume: volume.name, parameters, node: move.target)
     }.check { host in
       guard let data = VolumeData(host.response, on: move.target) else {
         throw CommandError("the node agent sent an invalid response")
@@ -302,10 +304,7 @@ public struct ClaimTransfer: Sendable {
   private func call(
     _ action: String, _ move: ClaimMove, on node: String, _ parameters: [String: String] = [:]
   ) -> HostStep {
-    [
-      connect(to: node),
-      .recovery(.request(action, volume: move.volume.name, parameters, node: node)),
-    ]
+    [connect(to: node), .request(action, volume: move.volume.name, parameters, node: node)]
   }
 
   /// Fails unless the node is connected and responds.

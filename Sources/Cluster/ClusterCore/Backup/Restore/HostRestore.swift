@@ -1,6 +1,7 @@
 import Base
 import EtcdAPI
 import JSON
+import NetworkModel
 public import Objects
 import ReconcilerKit
 
@@ -12,6 +13,8 @@ public struct HostRestore: Sendable {
   public let hosts: RestoredHosts?
   /// The other hosts that the cluster had.
   public let oldHosts: [Host]
+
+  private static let probedAddressesMax = 1024
 
   public init(to plan: ClusterPlan, hosts: RestoredHosts?, oldHosts: [Host]) {
     self.plan = plan
@@ -26,6 +29,31 @@ public struct HostRestore: Sendable {
     var start = HostStart()
     (start.origin, start.options.isStoreOnly) = (.restore, isStoreOnly)
     return start
+  }
+
+  /// Fails if another host has the API virtual IP, or if the old cluster has a load balancer IP.
+  /// ARP also finds a host behind an IP firewall.
+  public func checkAddresses(isForced: Bool) throws -> HostStep {
+    guard let membership = plan.membership else { return [] }
+    let pool = try AddressPool(parsing: plan.controllerFlags[ClusterPlan.addressPoolFlag] ?? "")
+    let balancers = Array(
+      (0..<(isForced ? 0 : 1 << 16)).lazy
+        .compactMap { membership.hostNetwork.subnet($0, prefixLength: 32)?.first }
+        .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax))
+    let servers = balancers.isEmpty ? [] : oldHosts.filter(\.roles.isServer).map(\.address)
+    let addresses = Set(balancers + servers + [membership.apiAddress].compactMap(\.self))
+    return HostStep.findUsed(among: addresses, onLinkOf: membership.host).check { host in
+      let used = host.network.usedAddresses
+      if let address = membership.apiAddress, used.contains(address) {
+        throw RestoreRejection.apiAddressInUse(address)
+      }
+      // Worker nodes keep their load balancer IPs even if all servers are lost, so this is a
+      // conflict only if an old server responds.
+      if servers.contains(where: used.contains), let address = balancers.first(where: used.contains)
+      {
+        throw RestoreRejection.balancerAddressInUse(address)
+      }
+    }
   }
 
   public func steps(_ planned: [RestoreStep], from manifest: BackupManifest) -> HostStep {

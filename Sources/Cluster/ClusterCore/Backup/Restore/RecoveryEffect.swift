@@ -5,13 +5,20 @@ public import Objects
 public enum RecoveryEffect: Sendable {
   /// Throws unless the node's agent responds.
   case checkAgent(node: String)
-  /// Sends one of the requests that replace a volume to a node's agent. Sets `response`.
+  /// Starts one of the requests that replace a volume.
   case request(String, volume: String, [String: String], node: String)
-  /// Sends the volume's current data from another node. Sets `recovery.uploadedBytes`.
-  case upload(VolumeUpload, fromNode: String)
+  /// Starts a request for a tar archive of a volume and of those that share a pod with it.
+  case requestCopy(volume: String, node: String)
+  /// Waits briefly for the response to the last request. Sets `recovery.isAwaitingAgent`.
+  case awaitResponse
+  /// Sets `response`.
+  case readResponse
+  /// Sends the archive that the last request has asked for. Sets `recovery.uploadedBytes`.
+  case upload(VolumeUpload)
   /// Sends entries of the backup, by their paths. Sets `recovery.uploadedBytes`.
   case uploadEntries([String: [VolumeUpload]])
-  /// Copies a volume to a new entry of the backup. Sets `recovery.copiedVolumes`.
+  /// Copies the requested archive, or a stopped node's volume, to a new entry of the backup. Sets
+  /// `recovery.copiedVolumes`.
   case backUp(VolumeIndex.Volume, entry: String, isNodeStopped: Bool)
   /// Starts a process that does not outlive the command.
   case startProcess([String], log: String)
@@ -37,6 +44,7 @@ extension HostState {
   public struct Recovery: Sendable {
     /// The Nodes that `findNode` has found to be connected, by name.
     public var nodes: [String: StoredObject] = [:]
+    public var isAwaitingAgent = false
     /// The sizes of the uploads, by volume.
     public var uploadedBytes: [String: Int] = [:]
     /// The volumes in the last entry of the backup, which are those that share a pod.

@@ -173,6 +173,26 @@ extension HostStep {
     return [.store(.readObjects([key])), heartbeat]
   }
 
+  /// Sends one of the requests that replace a volume to a node's agent, and sets `response`.
+  static func request(
+    _ action: String, volume: String, _ parameters: [String: String] = [:], node: String
+  ) -> HostStep {
+    let send = HostStep.recovery(.request(action, volume: volume, parameters, node: node))
+    return [send, awaitAgent(of: node), .recovery(.readResponse)]
+  }
+
+  static func requestCopy(of volume: String, on node: String) -> HostStep {
+    [.recovery(.requestCopy(volume: volume, node: node)), awaitAgent(of: node)]
+  }
+
+  /// An agent can need hours for a large volume, so the wait ends early only if it is unhealthy.
+  private static func awaitAgent(of node: String) -> HostStep {
+    HostStep.recovery(.awaitResponse).then {
+      .when(
+        $0.recovery.isAwaitingAgent, [.recovery(.checkAgent(node: node)), awaitAgent(of: node)])
+    }
+  }
+
   /// Repeats a copy of a volume until its node has finished the copies of other commands.
   var retryingWhileNodeIsBusy: HostStep {
     retrying(within: .seconds(3600), every: .seconds(1)) { $0 is NodeBusyError }

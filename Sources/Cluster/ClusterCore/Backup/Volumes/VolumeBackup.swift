@@ -51,7 +51,10 @@ public struct VolumeBackup: Sendable {
       // archive, whose number must not be reused.
       let part = host.recovery.index.volumes.count + host.recovery.index.failures.count + 1
       let entry = Self.path(ofPart: part)
-      let download = HostStep.recovery(.backUp(first, entry: entry, isNodeStopped: isStopped))
+      let download: HostStep = [
+        .when(!isStopped, .requestCopy(of: first.name, on: first.node)),
+        .recovery(.backUp(first, entry: entry, isNodeStopped: isStopped)),
+      ]
       return download.retryingWhileNodeIsBusy.then { host in
         let names = host.recovery.copiedVolumes
         return [

@@ -176,7 +176,9 @@ public struct HostChange: Sendable {
     let probe = HostStep.peer(.probeAPIAddress(new, address, path: "/livez", timeout: .seconds(2)))
       .then {
         guard case .unreachable = $0.readiness else { return [] }
-        return .network(.checkAddressUnused(membership))
+        return HostStep.findUsed(among: [address], onLinkOf: membership.host).check {
+          if !$0.network.usedAddresses.isEmpty { throw CommandError.apiAddressInUse(address) }
+        }
       }
     return [check.check { _ in try new.checkAddressPool() }, probe]
   }
