@@ -46,11 +46,7 @@ extension SimulatedCluster {
     let reachable = members(at: state.store.connection?.endpoints ?? [], for: host)
     let server = reachable.first { servingStore(on: $0) != nil }
     if case .readStatus = effect, let member = reachable.first {
-      state.store.status = StatusResponse()
-      state.store.status.header = hosts[member].disk.member.map {
-        ResponseHeader(revision: stores[$0.store].revision)
-      }
-      state.store.status.leader = server == nil ? 0 : 1
+      state.store.status = status(of: member, hasLeader: server != nil)
       return true
     }
     guard let server, let index = hosts[server].disk.member?.store else {
@@ -111,6 +107,15 @@ extension SimulatedCluster {
     case .writeRoles(let document): stores[index].roles = document
     }
     return true
+  }
+
+  private func status(of member: Int, hasLeader: Bool) -> StatusResponse {
+    var status = StatusResponse()
+    status.header = hosts[member].disk.member.map {
+      ResponseHeader(revision: stores[$0.store].revision)
+    }
+    status.leader = hasLeader ? 1 : 0
+    return status
   }
 
   private func view(of entries: [KeyValue]) throws -> ClusterView {
