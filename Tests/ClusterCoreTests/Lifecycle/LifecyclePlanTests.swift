@@ -34,14 +34,6 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(try server(node) == nil)
   }
 
-  @Test func `a removal warns if the store tolerates fewer failures afterward`() {
-    let warnings = (1...5).map { (count: UInt32) in
-      let list = HostList((1...count).map { record("h\($0)", $0) })
-      return list.faultToleranceWarning(removing: record("h1", 1)) != nil
-    }
-    #expect(warnings == [false, false, true, false, true])
-  }
-
   @Test func `a repeated restore still remembers the servers that the first attempt replaced`() {
     var replaced = PreRestoreServers()
     replaced.add([record("a", 1), record("b", 2), record("n", 3, .node)])

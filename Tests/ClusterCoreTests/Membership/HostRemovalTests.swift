@@ -29,6 +29,15 @@ extension MembershipHosts {
 }
 
 @Suite struct `Removing another host` {
+  /// After `--force-new-cluster`, the records still list hosts whose members are gone.
+  @Test(arguments: [(3, true), (2, false), (1, false)])
+  func `the warning about fault tolerance counts the members`(members: Int, warns: Bool) throws {
+    let hosts = try Hosts(.replicated)
+    hosts.cluster.world.stores[0].members.removeLast(3 - members)
+    try hosts.cluster.run(hosts.remove("h1", isForced: true))
+    #expect(hosts.cluster.output.contains("the store now has") == warns)
+  }
+
   @Test(arguments: [
     ("h0", 0, "run 'keelson reset'"), ("h3", 3, "run 'keelson reset'"), ("h9", 0, "not found"),
     ("h1", 3, "requires a control plane host"),

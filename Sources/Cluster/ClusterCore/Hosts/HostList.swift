@@ -117,17 +117,6 @@ public struct HostList: Hashable, Sendable {
     return host
   }
 
-  /// Returns a warning if the store tolerates fewer failures without the host.
-  func faultToleranceWarning(removing host: Host) -> String? {
-    let remaining = servers.hosts(with: .store, excluding: host.name).count
-    guard host.roles.contains(.store), host.isServing, remaining > 0, remaining.isMultiple(of: 2)
-    else { return nil }
-    let tolerated = remaining / 2 - 1
-    return "the store now has \(remaining) members, and tolerates "
-      + (tolerated == 0 ? "no failure" : "the failure of only \(tolerated)")
-      + ". Add a host with the store role."
-  }
-
   private static func removalAdvice(of host: Host) -> String {
     "; if that host no longer exists, run 'keelson hosts remove \(host.name)'"
   }

@@ -112,7 +112,7 @@ public struct RetirementRequest: Sendable {
         [.data(.evictPods(ofNode: name, timeout: drainTimeout)), .report("pods", "evicted")]),
       // A pod may have created data until it stopped.
       move, awaitCopies(of: [.image, .addOn, .backup], retirement, record),
-      .withStore(of: plan, at: others, HostRemoval.remove(record, from: hosts)),
+      .withStore(of: plan, at: others, HostRemoval.remove(record)),
       .output("To delete its keys and store data, run 'keelson reset' on \(name).\n"),
     ]
   }

@@ -1,5 +1,6 @@
 import AddOnBundles
 import Base
+import EtcdAPI
 import JSON
 import Objects
 
@@ -25,7 +26,7 @@ public struct HostRemoval: Sendable {
           claims: host.store.objects.claims(onNode: name),
           inventory: reports[record.uid]?.inventory ?? HostInventory(),
           others: hosts.hosts.filter { $0.name != name }.compactMap { reports[$0.uid]?.inventory })
-        return [Self.remove(record, from: hosts), .warn(data.removalWarning(for: name))]
+        return [Self.remove(record), .warn(data.removalWarning(for: name))]
       }
     }
     return HostStep.file(.readAll).then { _ in
@@ -55,7 +56,7 @@ public struct HostRemoval: Sendable {
   }
 
   /// Removes a host, and describes the access that it has lost and the access that it retains.
-  public static func remove(_ record: Host, from hosts: HostList) -> HostStep {
+  public static func remove(_ record: Host) -> HostStep {
     let notice = HostStep.store(.readRecords).then { host in
       var lines = [
         "host \(record.name) removed",
@@ -81,8 +82,21 @@ public struct HostRemoval: Sendable {
     return [
       removeIfStillAllowed(record),
       notice.recovering { _ in .output("host \(record.name) removed\n") },
-      .warn(hosts.faultToleranceWarning(removing: record)),
+      warnOfFewerMembers(without: record),
     ]
+  }
+
+  /// Warns if the store tolerates fewer failures than with the members that the removal has read.
+  private static func warnOfFewerMembers(without record: Host) -> HostStep {
+    .decide { host in
+      let remaining = host.store.members.count { !$0.isLearner } - 1
+      guard host.member(of: record)?.isLearner == false, remaining > 0, remaining.isMultiple(of: 2)
+      else { return [] }
+      let tolerated = remaining == 2 ? "no failure" : "the failure of only \(remaining / 2 - 1)"
+      return .warn(
+        "the store now has \(remaining) members, and tolerates \(tolerated). "
+          + "Add a host with the store role.")
+    }
   }
 
   /// Checks the host list again, because it may have changed while the command was waiting.
@@ -102,7 +116,7 @@ public struct HostRemoval: Sendable {
   /// if the cluster cannot run without the host. `acceptsDataLoss` is whether the user accepts that
   /// the cluster loses data that only this host has.
   public func reset(stoppingPods pods: HostStep, acceptsDataLoss: Bool) -> HostStep {
-    @Sendable func stop(removing record: Host?, from hosts: HostList) -> HostStep {
+    @Sendable func stop(removing record: Host?) -> HostStep {
       let removal: HostStep? = record.map { record in
         let removed = HostStep.report("cluster", "removed \(record.name)")
         guard plan.roles.isServer else {
@@ -110,7 +124,7 @@ public struct HostRemoval: Sendable {
         }
         return [
           withOtherMembers(Self.removeIfStillAllowed(record)), removed,
-          .warn(hosts.faultToleranceWarning(removing: record)),
+          Self.warnOfFewerMembers(without: record),
         ]
       }
       // The member stops last, because the removal may need its vote.
@@ -131,10 +145,10 @@ public struct HostRemoval: Sendable {
       let checksData = host.storedHost != nil && !isForced && !acceptsDataLoss
       return [
         .when(checksData, requireNoUniqueData(among: host.records.hostList)),
-        stop(removing: host.storedHost, from: host.records.hostList),
+        stop(removing: host.storedHost),
       ]
     } orElse: {
-      [try ignoreIfForced($0), stop(removing: nil, from: HostList())]
+      [try ignoreIfForced($0), stop(removing: nil)]
     }
   }
 
