@@ -161,6 +161,24 @@ import Testing
     #expect(error.contains("--service-cidr cannot be changed from 10.96.0.0/16"))
   }
 
+  @Test(arguments: [true, false])
+  func `a standalone store takes a Service range until a sidecar has run`(isStoreOnly: Bool) throws
+  {
+    try host.up { $0.options.isStoreOnly = true }
+    host.hasData = true
+    try host.up {
+      ($0.options.isStoreOnly, $0.options.serviceRanges) = (true, StartupHost.ranges("10.9.0.0/16"))
+    }
+    #expect(try host.plan.serviceRanges.commaList == "10.9.0.0/16")
+    host[file: host.directory.certificateFile(LeafCertificateSpec.adminFile)] = "issued"
+    let error = host.refusal {
+      ($0.options.isStoreOnly, $0.options.serviceRanges) = (
+        isStoreOnly, StartupHost.ranges("10.8.0.0/16")
+      )
+    }
+    #expect(error.contains("--service-cidr cannot be changed from 10.9.0.0/16"))
+  }
+
   @Test func `a cluster with data can add an IPv6 Service range`() throws {
     try host.up()
     try host.down()

@@ -109,6 +109,26 @@ class SingleHost(Case):
         lab.until(lambda: self.curl(host, address) == "ok", host.logs)
         self.assertIn("cannot be changed", host.fails("keelson up --service-cidr 172.23.0.0/16"))
 
+    @lab.slow(20)
+    def test_the_sidecars_of_a_store_avoid_the_network_of_the_host(self):
+        host = self.machine(1)
+        host.run("ip address add 10.0.0.5/8 dev eth0")
+        ranges = "--members 1 --cluster-cidr 172.20.0.0/16 --node-cidr 172.22.0.0/24"
+        self.assertIn("--service-cidr", host.fails(f"keelson store up {ranges}"))
+        for _ in range(2):
+            host.run(f"keelson store up {ranges} --service-cidr 172.21.0.0/16")
+        host.run(SIDECARS)
+        host.run("keelson apply -f -", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": [
+            lab.pod("web", shop.BACK, metadata={"labels": {"app": "web"}}),
+            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
+             "spec": {"clusterIP": "172.21.0.80", "selector": {"app": "web"}, "ports": [{"port": 80}]}}]}))
+        lab.until(lambda: self.curl(host, "172.21.0.80") == "ok", lambda: host.run("tail /*.log"))
+        host.run(f"keelson store up {ranges} --service-cidr 172.21.0.0/16")
+        self.assertIn("store down", host.fails("keelson store up --cluster-cidr 172.24.0.0/16"))
+        host.run("keelson store down")
+        for command in "store up", "up":
+            self.assertIn("cannot be changed", host.fails(f"keelson {command} --service-cidr 172.23.0.0/16"))
+
     @lab.slow(10)
     def test_the_foreground_process_stops_the_cluster_on_a_signal(self):
         host = self.machine(1)

@@ -117,6 +117,13 @@ extension ClusterOptions {
   /// need not declare all of them.
   init(common values: FlagValues) throws {
     self.init()
+    func ranges(_ name: String, _ prefixLengthMax: UInt8) throws -> Ranges? {
+      try values.ifGiven(name) { try values.dualStackRanges($0, freeBitsMin: 32 - prefixLengthMax) }
+    }
+    podRanges = try ranges("cluster-cidr", NodeSettings.prefixLengthMax)
+    nodeRanges = try ranges("node-cidr", NetworkPlan.prefixLengthMax)
+    serviceRanges = try ranges("service-cidr", NetworkPlan.servicePrefixLengthMax)
+    hasIPv6Support = IPSysctls.families.contains(.v6)
     let proxy = ProxyFlags(values: values)
     lists = try ListOptions(values)
     overlay = try values.ifGiven("overlay") { _ in try proxy.overlayMode() }
@@ -147,17 +154,10 @@ extension ClusterOptions {
       throw InvalidFlagError(
         "--\(name): must be between \(range.lowerBound) and \(range.upperBound)")
     }
-    func ranges(_ name: String, _ prefixLengthMax: UInt8) throws -> Ranges? {
-      try values.ifGiven(name) { try values.dualStackRanges($0, freeBitsMin: 32 - prefixLengthMax) }
-    }
     nodes = try count("nodes", 0...ClusterPlan.nodesMax)
     apiServers = try count("api-servers", 1...ClusterAPIServer.countMax)
     runtime = try values.runtime()
-    podRanges = try ranges("cluster-cidr", NodeSettings.prefixLengthMax)
-    nodeRanges = try ranges("node-cidr", NetworkPlan.prefixLengthMax)
-    serviceRanges = try ranges("service-cidr", NetworkPlan.servicePrefixLengthMax)
     isDualStack = values.ifGiven("dual-stack", values.boolean)
-    hasIPv6Support = IPSysctls.families.contains(.v6)
     controllerFlags = try AutoscalerFlags.explicitValues(values)
       .merging(BalancerFlags.explicitValues(values)) { $1 }
     asNumber = try BGPFlags(values).asNumber

@@ -10,6 +10,7 @@ extension Command {
   ) {
     var flags = FlagSet.forClusterCommand("keelson store up")
     flags.declareAsInUp("members", "quota-backend-bytes", "skip-backup", "foreground", "pid-file")
+    flags.declareAsInUp("cluster-cidr", "node-cidr", "service-cidr")
     return flags
   } runAsync: { values, loop in
     let (directory, steps) = (try ClusterDirectory(clusterPath(values)), StepPrinter())
@@ -74,10 +75,13 @@ extension Command {
 private func awaitMembers(
   ofRunning plan: ClusterPlan, _ options: ClusterOptions, in directory: ClusterDirectory
 ) throws -> HostStep {
+  var changed = plan
+  try options.apply(to: &changed)
   let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
-  guard hasSameMembers, options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
-  else {
-    let flag = hasSameMembers ? "--quota-backend-bytes" : "--members"
+  guard hasSameMembers, changed == plan else {
+    let hasSameQuota = changed.storeQuotaBytes == plan.storeQuotaBytes
+    let flag =
+      !hasSameMembers ? "--members" : hasSameQuota ? "the address ranges" : "--quota-backend-bytes"
     let fix = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
     throw CommandError(
       "cannot change \(flag): the store in \(directory.path) is part of a running cluster",

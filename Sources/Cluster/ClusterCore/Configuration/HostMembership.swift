@@ -93,7 +93,9 @@ extension ClusterPlan {
     guard let membership else {
       throw CommandError(
         "this command requires a multi-host cluster, but this is a single-host cluster",
-        advice: "convert it with 'keelson init --convert'; see 'keelson help host-changes'")
+        advice: isStoreOnly
+          ? "for a store on several hosts, see 'keelson help sidecars'"
+          : "convert it with 'keelson init --convert'; see 'keelson help host-changes'")
     }
     return membership
   }

@@ -20,6 +20,7 @@ public struct ClusterPlanner: Sendable {
         .process(.read(earlier.map { host.table(of: $0).rows.map(\.name) } ?? [])),
         .process(.readPods(earlier?.nodes ?? [])), .network(.probePorts(ports)),
         .network(.inspect(inspected)), .keys(.generateNonce),
+        .file(.checkExistence(host.directory.certificateFile(LeafCertificateSpec.adminFile))),
       ]
     }
     var prepare = observe.check { try validate($0) }
@@ -31,7 +32,11 @@ public struct ClusterPlanner: Sendable {
       var plan = try earlier ?? newStorePlan(host)
       guard !options.isStoreOnly else {
         try planStore(&plan, host)
-        return [.save(plan), report(plan)]
+        // Otherwise, the first sidecar would fix a Service range that the agent cannot use.
+        let hasRanges = [options.podRanges, options.nodeRanges, options.serviceRanges].contains {
+          $0 != nil
+        }
+        return [.when(hasRanges, .requireNoOverlap(in: plan)), .save(plan), report(plan)]
       }
       try planCluster(&plan, host)
       let network = NetworkPlanner(options: options, earlier: earlier, save: { .save($0) })
@@ -179,7 +184,15 @@ public struct ClusterPlanner: Sendable {
     }
     var changed = plan
     try options.apply(to: &changed)
-    let hasServices = host.files.hasMemberData && !plan.isStandaloneStore
+    let hasSidecars = plan.isStoreOnly && host.files.environment.includingSidecars(in: plan) != plan
+    let ranges = [plan, changed].map { ($0.clusterRanges, $0.network.nodeRange) }
+    if options.isStoreOnly, hasSidecars, ranges[0] != ranges[1] {
+      throw CommandError(
+        "cannot change the address ranges after sidecars have started beside \(cluster)",
+        advice: "run 'keelson store down' first")
+    }
+    // A standalone store gets the administrator's certificate when its first sidecar starts.
+    let hasServices = host.files.hasMemberData && (!plan.isStandaloneStore || host.contents != nil)
     if hasServices, zip(plan.serviceRanges, changed.serviceRanges).contains(where: !=) {
       throw CommandError(
         "--service-cidr cannot be changed from \(plan.serviceRanges.commaList), because the "

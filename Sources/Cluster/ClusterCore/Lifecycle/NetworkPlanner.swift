@@ -61,11 +61,6 @@ struct NetworkPlanner: Sendable {
     connected.network.isOn = true
     connected.network.hostNodeCount = plan.network.hostNodeCount ?? max(1, earlierNodes.count)
     let undo: HostStep = [.network(.remove(connected)), save(plan)]
-    let checkOverlap = HostStep.network(.findOverlap(plan)).check {
-      if let overlap = $0.network.overlap {
-        throw CommandError(overlap, advice: ClusterPlan.overlapAdvice)
-      }
-    }
     let creation = create(connected).recovering { error in
       undo.check { _ in
         throw CommandError(
@@ -74,7 +69,8 @@ struct NetworkPlanner: Sendable {
       }
     }
     return [
-      checkOverlap, .network(.checkSupport(plan)), save(connected), creation, done(connected),
+      .requireNoOverlap(in: plan), .network(.checkSupport(plan)), save(connected), creation,
+      done(connected),
     ]
   }
 
@@ -133,6 +129,15 @@ struct NetworkPlanner: Sendable {
       throw CommandError(reason, advice: advice)
     }
     return nil
+  }
+}
+
+extension HostStep {
+  static func requireNoOverlap(in plan: ClusterPlan) -> HostStep {
+    network(.findOverlap(plan)).check {
+      guard let overlap = $0.network.overlap else { return }
+      throw CommandError(overlap, advice: ClusterPlan.overlapAdvice)
+    }
   }
 }
 
