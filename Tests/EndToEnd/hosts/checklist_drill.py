@@ -17,11 +17,12 @@ import s3_backups
 from machines import API_ADDRESS, Writer
 from test_backups import DIRECTORY, findings, write
 from test_renumbering import AT_BOOT, renumber, second_subnet
-from test_restore_drills import AUDIT, POLICY
+from test_restore_drills import POLICY
 from test_scheduled_backups import UPGRADE, claim, create, record, stateful_set
 
 FIREWALL = ("iptables -A INPUT -i lo -j ACCEPT; iptables -A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT"
             "; iptables -A INPUT -p tcp --dport 6443 -j ACCEPT; iptables -P INPUT DROP")
+AUDIT = "--apiserver-flag audit-policy-file=/etc/policy.yaml --apiserver-flag audit-log-path=/var/log/keelson/audit.log"
 BACKUP = "s3://bucket/prod/ --passphrase-file /key"
 INSERTS = "while :; do echo \"insert into rows (filler) values (repeat('x', 500)) returning id; do 'begin perform pg_sleep(0.01); end';\"; done"
 
