@@ -35,7 +35,9 @@ import Testing
     machines: [UInt32], problem: String?
   ) throws {
     var plan = try cluster.plan()
-    let (own, network) = try #require(plan.membership.map { ($0.host, $0.hostNetwork) })
+    let own = try plan.requireMembership().host
+    let network = IPv4Range(own.address, prefixLength: 24)
+    plan.membership = HostMembership(host: own, hostNetwork: network)
     func address(_ last: UInt32) -> IPv4Address { IPv4Address(bits: network.first.bits + last) }
     let old = Host(name: "old", address: address(1), roles: own.roles)
     plan.membership?.apiAddress = address(200)
