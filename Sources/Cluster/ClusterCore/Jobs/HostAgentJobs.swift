@@ -116,6 +116,7 @@ public enum HostAgentJobs {
       }
     let peers = servers.hosts(with: .controlPlane, excluding: plan.hostName).map(\.address)
     let saveServers: HostStep = [
+      RestoreNotice.forget(servers, host),
       .save(servers: servers), .peer(.updateElectionPeers(peers)), .trigger(.servers),
       .update { $0.memory.savedServers = servers },
     ]

@@ -13,8 +13,7 @@ enum RestoreNotice {
 
   static func send(_ plan: ClusterPlan, _ host: inout HostState) throws -> HostStep {
     let membership = try plan.requireMembership()
-    var replaced = host.files.preRestoreServers
-    replaced.update(servers: membership.servers)
+    let replaced = host.files.preRestoreServers
     let notices = HostStep.forEach(replaced.addresses) { address in
       // The receiver is not verified, because the notice contains no secret.
       var call = BootstrapCall(
@@ -27,12 +26,17 @@ enum RestoreNotice {
         compareCAs(with: address, plan)
       }
     }
-    return [
-      .when(
-        replaced != host.files.preRestoreServers,
-        .write(replaced.json, to: host.directory.preRestoreServersFile)),
-      notices, .when(!replaced.addresses.isEmpty, .runAgain(after: .seconds(1))),
-    ]
+    return [notices, .when(!replaced.addresses.isEmpty, .runAgain(after: .seconds(1)))]
+  }
+
+  /// Forgets the old servers that have returned. Otherwise, one that is later removed would count
+  /// as replaced, and would not learn of its removal.
+  static func forget(_ servers: HostList, _ host: HostState) -> HostStep {
+    var replaced = host.files.preRestoreServers
+    replaced.update(servers: servers)
+    return .when(
+      replaced != host.files.preRestoreServers,
+      .write(replaced.json, to: host.directory.preRestoreServersFile))
   }
 
   /// Detects a control plane host of this cluster that has none of this host's CAs, so that the two
