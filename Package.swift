@@ -100,7 +100,7 @@ let table = [
       "Base", "Linux", "Protobuf", "EventLoop", "EtcdAPI", "KVStore", "StoreClientCore",
       "StoreClient", "KeelsonStore",
     ]),
-  Row("KeelsonReconcilerCore", "Store", .pure, ["Base", "JSON", "EtcdAPI", "Informers"]),
+  Row("KeelsonReconcilerCore", "Store", .pure, ["Base", "JSON", "HTTP", "EtcdAPI", "Informers"]),
   Row(
     "KeelsonReconciler", "Store", .shell,
     [
@@ -283,7 +283,7 @@ let table = [
     [
       "Base", "JSON", "EtcdAPI", "Objects", "NetworkModel", "KubeClientCore", "ReconcilerKit",
       "ObjectRules", "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ImageStoreCore",
-      "NodeNetworkCore", "NodeAgentCore", "AddOnBundles", "HTTP",
+      "NodeNetworkCore", "NodeAgentCore", "AddOnBundles", "HTTP", "KeelsonReconcilerCore",
     ]),
   Row(
     "Daemons", "Cluster", .shell,
@@ -304,7 +304,7 @@ let table = [
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
-      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore",
+      "Daemons", "ClusterCore", "KeelsonReconcilerCore", "ControllerRuntimeCore", "StoreCommands",
     ], excluded: ["Units"], plugins: ["EmbedPlugin"]),
 
   Row(

@@ -12,6 +12,8 @@ struct ModelStore {
   var deniedPrefix: Bytes?
   /// The limit for the values of a transaction, and the error for larger ones.
   var requestLimit = (bytes: Int.max, error: EtcdStatus.requestTooLarge)
+  /// Whether the store rejects all puts, as during the NOSPACE alarm.
+  var isFull = false
   private var leases: [Int64: (seconds: Int64, expiry: Instant)] = [:]
   private var lastLease: Int64 = 0
 
@@ -52,6 +54,7 @@ struct ModelStore {
       var bytes = 0
       for case .put(let put) in request.success.compactMap(\.request) {
         if put.lease != 0, leases[put.lease] == nil { return .rejected(.leaseNotFound) }
+        if isFull { return .rejected(.noSpace) }
         bytes += put.value.count
       }
       return bytes > requestLimit.bytes ? .rejected(requestLimit.error) : .txn(commit(request))
@@ -87,7 +90,7 @@ struct ModelStore {
     let limit = request.limit > 0 ? Self.pageKeysMax : .max
     return RangeResponse(
       header: ResponseHeader(revision: revision), kvs: Array(found.prefix(limit)),
-      more: found.count > limit)
+      more: found.count > limit, count: Int64(found.count))
   }
 
   private mutating func commit(_ request: TxnRequest) -> TxnResponse {

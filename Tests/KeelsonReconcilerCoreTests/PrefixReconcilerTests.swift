@@ -81,7 +81,8 @@ import Testing
     let record = simulation.record("a")
     #expect(
       (record.revision, record.error, record.errorRevision) == (before, "exit status 1", revision))
-    #expect(simulation.store.revision == revision + 1, "the same error is written once")
+    let statusKey = simulation.store.pairs["/reconcilers/%2Fa%2F/keys/a"]
+    #expect(statusKey?.modRevision == revision + 1, "the same error is written once")
     simulation.failingKeys = []
     simulation.run(seconds: 31)
     #expect(simulation.record("a").error == nil && simulation.record("a").revision == revision)
@@ -192,6 +193,30 @@ import Testing
     #expect(leader.core.status.counters.timedOutRuns == 1)
   }
 
+  @Test(arguments: [false, true])
+  func `a corrected value waits for a hanging run unless superseded runs are canceled`(
+    cancels: Bool
+  ) {
+    simulation.kill(leader)
+    simulation.configuration.cancelsSupersededRuns = cancels
+    simulation.start()
+    simulation.run(seconds: 5)
+    (simulation.log, simulation.hangingKeys) = ([], ["a"])
+    for value in ["bad", "bad", "good"] {
+      simulation.setDesired("a", value)
+      simulation.run()
+    }
+    #expect(simulation.log == (cancels ? ["a=bad", "a=good"] : ["a=bad"]))
+    #expect(simulation.record("a").error == nil)
+  }
+
+  @Test func `keys are deleted while the store is full`() {
+    simulation.store.isFull = true
+    simulation.setDesired("a", nil)
+    simulation.run()
+    #expect(simulation.actual == ["b": "Y"] && simulation.markers == ["b"])
+  }
+
   @Test func `reconciling a key fails if the output is too large`() {
     simulation.setDesired("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
     simulation.run(seconds: 0.15)
@@ -298,7 +323,8 @@ import Testing
     let other = simulation.start()
     simulation.run()
     #expect(
-      other.failure == .boundToOtherPrefix(desired: "/d/", key: "/reconcilers/%2Fa%2F/desired"))
+      other.failure
+        == .boundToOtherPrefix(desired: "/d/", key: "/reconcilers/%2Fa%2F/desired", statusKeys: 2))
   }
 
   @Test func `the reconciler stops and leaves the election when a list is denied`() {
@@ -391,8 +417,12 @@ import Testing
     #expect(simulation.actual == desired.mapValues { $0.uppercased() })
     #expect(simulation.markers == Set(desired.keys))
     #expect(simulation.resources == Set(desired.keys))
+    #expect(simulation.state?.phase == .running && simulation.state?.failureSummary == nil)
+    #expect(simulation.state?.report?.pendingKeys == 0)
+    let revision = simulation.store.revision
     simulation.log = []
     simulation.run(seconds: 35)
+    #expect(simulation.store.revision == revision, "nothing is written after convergence")
     #expect(simulation.log == [], "nothing runs after convergence")
   }
 

@@ -64,6 +64,11 @@ final class Simulation {
     ReconcileRecord(store.pairs[Bytes("/reconcilers/%2Fa%2F/keys/" + key)]?.value ?? Bytes())
   }
 
+  /// The reconciler as `keelson status` sees it.
+  var state: ReconcilerState? {
+    ReconcilerState.list(store.pairs.values.filter { $0.key.hasPrefix("/reconcilers/") }).first
+  }
+
   func setDesired(_ key: String, _ value: String?) { store.set(Bytes("/d/" + key), value) }
 
   @discardableResult
@@ -92,7 +97,8 @@ final class Simulation {
       }
       guard !replica.events.isEmpty else { continue }
       var effects: [PrefixReconciler.Effect] = []
-      let moment = ClockReading(instant: now, wall: WallTime(milliseconds: 0))
+      let moment = ClockReading(
+        instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
       replica.core.step(replica.events, at: moment, into: &effects)
       replica.events = []
       for effect in effects { perform(effect, of: replica) }
@@ -109,7 +115,7 @@ final class Simulation {
       let key = run.key.text
       #expect(replica.runs[run.key] == nil, "a key runs once at a time")
       #expect(replica.runs.count < configuration.concurrency)
-      #expect(markers.contains(key), "a run is recorded before it starts")
+      #expect(run.value == nil || markers.contains(key), "a run is recorded before it starts")
       #expect(
         replicas.allSatisfy { $0 === replica || $0.wasPaused || $0.runs.isEmpty },
         "one copy runs programs at a time")
@@ -155,7 +161,9 @@ final class Simulation {
       }
       let key = pair.key.dropFirst(3).text
       let marker = before[Bytes("/reconcilers/%2Fa%2F/keys/" + key)]
-      #expect(marker != nil, "it changes only its own keys")
+      #expect(
+        marker != nil || event.type == .delete && configuration.adoptsKeys,
+        "it changes only its own keys")
       if event.type == .put, !configuration.keys.isBatch {
         let revision = record(key).revision
         let input = store.history.first { $0.kv?.modRevision == revision }?.kv

@@ -58,6 +58,12 @@ package enum ReconcileCommand {
       "adopt", .boolean,
       help: "also overwrite and delete output keys that this reconciler did not write")
     flags.declare(
+      "allow-mass-deletion", .boolean,
+      help: "continue if most of the input keys were deleted, instead of exiting")
+    flags.declare(
+      "cancel-superseded", .boolean,
+      help: "cancel a run when its input key changes, instead of waiting for its end")
+    flags.declare(
       "batch", .boolean,
       help: "run the program once for all input keys, which it receives as a JSON object")
     flags.declare(
@@ -150,6 +156,8 @@ package enum ReconcileCommand {
       options.leaseDuration = max(options.leaseDuration, .seconds(seconds))
     }
     options.adoptsKeys = values.boolean("adopt")
+    options.allowsMassDeletion = values.boolean("allow-mass-deletion")
+    options.cancelsSupersededRuns = values.boolean("cancel-superseded")
     options.isBatch = values.boolean("batch")
     options.debounce = values.duration("debounce")
     options.runsOnce = values.boolean("once")

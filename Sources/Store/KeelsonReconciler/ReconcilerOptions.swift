@@ -11,6 +11,10 @@ public struct ReconcilerOptions: Sendable {
   public var actual: String
   /// Whether the reconciler may overwrite and delete output keys that it did not write.
   public var adoptsKeys = false
+  /// Whether the reconciler may delete most of its keys at once, instead of stopping.
+  public var allowsMassDeletion = false
+  /// Whether a call is cancelled when its input key changes, instead of running to its end.
+  public var cancelsSupersededRuns = false
   /// Whether the reconciler is called once with all input keys as a JSON object, under the key
   /// `all`.
   public var isBatch = false
@@ -87,6 +91,8 @@ public struct ReconcilerOptions: Sendable {
     configuration.leaseSeconds = leaseDuration.components.seconds
     configuration.resync = resync
     configuration.adoptsKeys = adoptsKeys
+    configuration.allowsMassDeletion = allowsMassDeletion
+    configuration.cancelsSupersededRuns = cancelsSupersededRuns
     configuration.debounce = debounce
     configuration.runsOnce = runsOnce
     configuration.gracePeriod = gracePeriod

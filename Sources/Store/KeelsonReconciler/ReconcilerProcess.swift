@@ -1,5 +1,4 @@
 import Base
-import EtcdAPI
 import EventLoop
 import KeelsonReconcilerCore
 import KeelsonStore
@@ -108,35 +107,13 @@ final class ReconcilerProcess {
 
 extension Store.Failure {
   fileprivate init(_ error: PrefixReconciler.FatalFailure) {
-    switch error {
-    case .permissionDenied(let action, let prefix):
-      self.init(
-        .permissionDenied,
-        "permission denied to \(action) \(GoStringFormatting.quoted(prefix)): "
-          + "'keelson help own-reconcilers' lists the permissions that a reconciler needs")
-    case .notAuthenticated(let status):
-      self.init(.permissionDenied, "\(status.text): check --user and --password")
-    case .overlapsOther(let state):
-      self.init(
-        .invalidOptions,
-        "the --actual prefix overlaps that of another reconciler, so one would delete the "
-          + "other's keys: choose a different prefix, or stop that reconciler and delete its "
-          + "state under the prefix \(state.text)")
-    case .boundToOtherPrefix(let binding, let key):
-      let parts = binding.array.split(separator: 0).map { Bytes(Array($0)) }
-      let flags =
-        parts.prefix(1).map { GoStringFormatting.quoted($0) } + parts.dropFirst().map(\.text)
-      self.init(
-        .invalidOptions,
-        "this --actual prefix is already used with --desired \(flags.joined(separator: " ")): to "
-          + "change the prefix or the mode, stop all replicas of the reconciler and delete "
-          + "the key \(key.text)")
-    case .notReconciled(let keys):
-      let names = keys.prefix(20).map { GoStringFormatting.quoted($0.prefix(200)) }
-      let rest = keys.count > names.count ? ["and \(keys.count - names.count) more"] : []
-      self.init(.rejected, "not reconciled: \((names + rest).joined(separator: ", "))")
-    case .incomplete(let reason):
-      self.init(.unavailable, "the reconciler did not run all keys: \(reason)")
-    }
+    let kind: Kind =
+      switch error {
+      case .permissionDenied, .notAuthenticated: .permissionDenied
+      case .overlapsOther, .boundToOtherPrefix: .invalidOptions
+      case .notReconciled, .massDeletion, .suspended: .rejected
+      case .incomplete: .unavailable
+      }
+    self.init(kind, error.description)
   }
 }

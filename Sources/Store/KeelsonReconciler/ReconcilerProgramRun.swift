@@ -105,7 +105,7 @@ final class ReconcilerProgramRun {
     let exit = closeAndReap()
     if let failure { return completion(.failed(reason: failure)) }
     if exit != .exited(code: 0) { errorReader?.readAvailable() }
-    let cause = errors.lastLine.map { ": " + $0.prefix(512).text } ?? ""
+    let cause = errors.summary.map { ": " + $0 } ?? ""
     switch exit {
     case .exited(code: 0): completion(context.successResult(output: output.take()))
     case .exited(let code): completion(.failed(reason: "exit status \(code)" + cause))

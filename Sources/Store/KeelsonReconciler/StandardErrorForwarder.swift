@@ -5,15 +5,25 @@ import Linux
 final class StandardErrorForwarder {
   private let prefix: Bytes
   private var partial = Bytes()
-  /// The last line that is not empty.
-  private(set) var lastLine: Bytes?
+  /// The last lines that are not empty. Many programs print details or a hint after the error.
+  private var lastLines: [Bytes] = []
 
   /// The maximum length of a forwarded line. Longer lines are split.
   private static let lineBytesMax = 16 << 10
+  private static let lastLinesMax = 4
+  /// The total length of the lines in `summary`.
+  private static let summaryBytesMax = 960
 
   init(key: Bytes) {
     let isPlain = key.text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
     prefix = Bytes("[\(isPlain ? key.text : GoStringFormatting.quoted(key))] ")
+  }
+
+  /// The last lines as one line, or nil if there were none.
+  var summary: String? {
+    guard !lastLines.isEmpty else { return nil }
+    return lastLines.map { $0.prefix(Self.summaryBytesMax / lastLines.count).text }
+      .joined(separator: " | ")
   }
 
   /// Forwards the complete lines. Empty `bytes` mark the end of the output.
@@ -25,7 +35,7 @@ final class StandardErrorForwarder {
       guard end != nil || bytes.isEmpty || rest.count >= Self.lineBytesMax else { break }
       let line = rest.prefix(end ?? rest.count)
       for part in [prefix, line, "\n"] { lines.write(part) }
-      if !line.isEmpty { lastLine = line }
+      if !line.isEmpty { lastLines = lastLines.suffix(Self.lastLinesMax - 1) + [line] }
       rest = rest.dropFirst(min(line.count + 1, rest.count))
     }
     partial = rest

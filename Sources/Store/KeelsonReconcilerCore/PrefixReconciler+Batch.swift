@@ -8,6 +8,8 @@ extension PrefixReconciler {
     /// The input keys as they were when the batch was last queued.
     var desired: PrefixCache.Entry?
     var keyCount: Int?
+    /// The number of input keys in the last successful run before that.
+    var reconciledKeyCount: Int?
     /// When the pending changes will be queued (`due`), and the limit to which further changes can
     /// postpone that (`latest`).
     var due: Instant?
@@ -43,9 +45,11 @@ extension PrefixReconciler {
         entry.value.utf8.map { .string($0) } ?? ["base64": .string(Base64.encode(entry.value))]
       return JSONValue.string(key.text).text() + ":" + value.text()
     }
+    let marker = cachedEntry(ReconcilerPrefixes.batchKey, in: .markers)
     batch = BatchModeState(
       desired: PrefixCache.Entry(
         value: Bytes("{" + members.joined(separator: ",") + "}\n"), createRevision: 1,
-        modRevision: cache.informer.revision), keyCount: members.count)
+        modRevision: cache.informer.revision), keyCount: members.count,
+      reconciledKeyCount: marker.flatMap { ReconcileRecord($0.value).batchKeys })
   }
 }

@@ -26,7 +26,7 @@ extension PrefixReconciler {
     if let watch = caches.removeValue(forKey: source)?.informer.watch {
       emit(.store(.cancelWatch(watch)))
     }
-    requests = requests.filter { $0.value != .list(source) }
+    requests = requests.filter { $0.value.purpose != .list(source) }
   }
 
   mutating func handleListPage(_ result: StoreResult, of source: WatchedPrefix) {
@@ -71,6 +71,7 @@ extension PrefixReconciler {
     case nil: break
     }
     caches[source] = cache
+    safeguards.highestRevision = max(safeguards.highestRevision, cache.informer.revision)
     if source != .candidates {
       for change in changes { handleCacheChange(change, in: source) }
       queue.recordProgress(informer: source.rawValue, to: cache.informer.revision)
@@ -86,8 +87,10 @@ extension PrefixReconciler {
       return
     }
     guard leadership == .active else { return }
+    trackDeletion(of: key)
     switch source {
     case .desired:
+      scheduleReport()
       if configuration.keys.isBatch {
         postponeBatchForDebounce()
       } else {
@@ -110,6 +113,7 @@ extension PrefixReconciler {
   }
 
   private mutating func skipUnsupportedKey(_ change: PrefixCache.Change) {
+    scheduleReport()
     if change.entry == nil {
       skippedKeys.remove(change.key)
     } else if skippedKeys.insert(change.key).inserted {
@@ -126,6 +130,7 @@ extension PrefixReconciler {
       WatchedPrefix.leaderOnly.allSatisfy({ caches[$0]?.informer.isListed == true })
     else { return }
     leadership = .active
+    scheduleReport(after: .zero)
     let isBatch = configuration.keys.isBatch
     if isBatch { buildBatchValue() }
     let sources = isBatch ? [.actual, .markers] : WatchedPrefix.leaderOnly
@@ -135,7 +140,8 @@ extension PrefixReconciler {
     for key in keys.sorted() {
       let record = ReconcileRecord(cachedEntry(key, in: .markers)?.value ?? Bytes())
       let desired = desiredEntry(key)?.modRevision
-      if record.error != nil { failingKeys[key] = record.errorRevision }
+      if let error = record.error { failingKeys[key] = (record.errorRevision, error, 0) }
+      trackDeletion(of: key)
       // Stored format: a status key may contain no revision.
       let observed =
         record.revision > 0 ? record.revision : cachedEntry(key, in: .actual)?.modRevision
@@ -145,5 +151,6 @@ extension PrefixReconciler {
         queue.add(key)
       }
     }
+    stopIfMostKeysAreDeleted(isFirstPass: true)
   }
 }

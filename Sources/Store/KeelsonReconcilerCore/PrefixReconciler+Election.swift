@@ -17,6 +17,10 @@ extension PrefixReconciler {
   mutating func sendDueElectionRequests() {
     if let call = lease.nextDueCall(now: now) {
       send(call, for: lease.id.map { .keepAlive(lease: $0, sentAt: now) } ?? .grant(sentAt: now))
+      // A restored store may still have the lease, and a watch does not notice an older revision.
+      if leadership == .active {
+        send(.range(RangeRequest(key: configuration.keys.binding)), for: .revisionQuery)
+      }
     }
     guard case .none(let retryAt) = candidacy, retryAt ?? now <= now, let id = lease.id else {
       return
@@ -24,13 +28,11 @@ extension PrefixReconciler {
     let keys = configuration.keys
     candidacy = .campaigning
     guard isOverlapChecked else { return send(.txn(keys.overlapQuery), for: .overlapQuery) }
-    let bind = TxnRequest(
-      compare: [Compare(target: .create, key: keys.binding, targetUnion: .createRevision(0))],
-      success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.bindingValue)))],
-      failure: [RequestOp(request: .range(RangeRequest(key: keys.binding)))])
+    let checks = [.txn(bindingRequest), .range(RangeRequest(key: keys.suspension))]
+      .map { RequestOp(request: $0) }
     var request = election.campaignTxn(identity: configuration.identity, lease: id)
-    request.success.append(RequestOp(request: .txn(bind)))
-    request.failure.append(RequestOp(request: .txn(bind)))
+    request.success += checks
+    request.failure += checks
     send(.txn(request), for: .campaign(lease: id))
   }
 
@@ -89,12 +91,20 @@ extension PrefixReconciler {
       candidacy = .none(retryAt: now + Backoff.ofCalls.delay(afterFailures: 3, random: &random))
       return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
-    // Stop if the output prefix is bound to a different input prefix. With a mistyped input prefix,
-    // every key would appear to be deleted.
-    if case .txn(let bind)? = response.responses.last?.response, let bound = bind.firstValue,
-      bound.value != configuration.keys.bindingValue
-    {
-      return stop(error: .boundToOtherPrefix(desired: bound.value, key: bound.key))
+    for check in response.responses.dropFirst().map(\.response) {
+      if case .range(let range)? = check, let suspension = range.kvs.first {
+        return stop(error: .suspended(reason: suspension.value.text, key: suspension.key))
+      }
+      guard case .txn(let binding)? = check else { continue }
+      // With a mistyped input prefix, every key would appear to be deleted.
+      if let bound = binding.firstValue, bound.value != configuration.keys.bindingValue,
+        case .range(let statusKeys)? = binding.responses.last?.response
+      {
+        return stop(
+          error: .boundToOtherPrefix(
+            desired: bound.value, key: bound.key, statusKeys: statusKeys.count))
+      }
+      safeguards.bindingRevision = binding.firstValue?.createRevision ?? response.header?.revision
     }
     // The key exists already if an earlier campaign succeeded without a response.
     let createRevision =
@@ -132,6 +142,8 @@ extension PrefixReconciler {
     }
     emit(.note(LogMessage(text: "became leader")))
     leadership = .listing
+    // Another leader may have replaced the report.
+    report.stored?.value = Bytes()
     for source in WatchedPrefix.leaderOnly { startCache(source) }
   }
 
@@ -146,13 +158,13 @@ extension PrefixReconciler {
     queue.removeAll()
     (backlog, retries, batch) = (LowPriorityKeyQueue(), LowPriorityKeyQueue(), BatchModeState())
     (ownWrites, convergedKeys, failingKeys) = ([:], [:], [:])
-    (skippedKeys, foreignKeys) = ([], [])
+    (skippedKeys, foreignKeys, safeguards.pendingDeletions) = ([], [], [])
   }
 }
 
 extension TxnResponse {
   /// The first key that the first operation read.
-  fileprivate var firstValue: KeyValue? {
+  var firstValue: KeyValue? {
     if case .range(let range)? = responses.first?.response { range.kvs.first } else { nil }
   }
 }

@@ -8,14 +8,16 @@ import Informers
 ///
 /// Each input key has a status key under the `markers` prefix, which is written before the user's
 /// code first runs. It shows that the output key belongs to this reconciler, and lets a later
-/// leader find a key whose run never reported a result. It is written again before a deletion, to
-/// confirm with the store that the key is still not desired.
+/// leader find a key whose run never reported a result. Before a deletion, a transaction confirms
+/// that the key is still not desired. It writes nothing, so that it works in a full store.
 extension PrefixReconciler {
   struct KeyJob {
     enum Phase: Equatable {
       case marking
-      case running(deadline: Instant)
+      case running(since: ClockReading)
       case timedOut
+      /// The run was cancelled because the desired key has changed.
+      case superseded
       /// Leadership was lost. The job is kept only to prevent a second, concurrent run of the key.
       case abandoned
       /// The job ends with this outcome once the result is stored.
@@ -36,10 +38,11 @@ extension PrefixReconciler {
     var requiredRevisions: [WorkQueue<Bytes>.RequiredRevision] = []
 
     var desiredRevision: Int64 { desired?.modRevision ?? 0 }
+  }
 
-    var deadline: Instant? {
-      if case .running(let deadline) = phase { deadline } else { nil }
-    }
+  /// The time at which a run times out.
+  func deadline(of job: KeyJob) -> Instant? {
+    if case .running(let start) = job.phase { start.instant + configuration.timeout } else { nil }
   }
 
   // MARK: - Starting
@@ -57,7 +60,9 @@ extension PrefixReconciler {
         startJob(key, isRetry: true)
       } else if let key = queue.dequeue() {
         backlog.remove(key)
-        if failingKeys[key] == desiredEntry(key)?.modRevision ?? 0, !configuration.runsOnce {
+        if failingKeys[key]?.revision == desiredEntry(key)?.modRevision ?? 0,
+          !configuration.runsOnce
+        {
           retries.append(key)
         } else {
           startJob(key, isRetry: false)
@@ -74,6 +79,12 @@ extension PrefixReconciler {
     if retries.remove(key) {
       queue.finishProcessing(key, .failed, requirements: [], now: now, random: &random)
     }
+    if configuration.cancelsSupersededRuns, let job = jobs[key], case .running = job.phase,
+      job.desired?.value != desiredEntry(key)?.value
+    {
+      jobs[key]?.phase = .superseded
+      emit(.cancel(key: key))
+    }
     queue.add(key)
   }
 
@@ -87,6 +98,7 @@ extension PrefixReconciler {
       record: ReconcileRecord(marker?.value ?? Bytes()),
       statusKeyRevision: marker?.modRevision ?? 0)
     jobs[key] = job
+    scheduleReport()
     guard singlePass.remaining?.contains(key) != false else {
       return finishJob(key, .done(requeueAfter: nil))
     }
@@ -99,7 +111,7 @@ extension PrefixReconciler {
     }
     guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
       job.record.value == desired.value, let output = cachedEntry(key, in: .actual)?.value
-    else { return startRun(key) }
+    else { return startRun(key, revision: desired.modRevision) }
     // The same value was written again, so only its revision is new.
     storeOutput(output, of: key, job, runAgainAt: due)
   }
@@ -122,11 +134,11 @@ extension PrefixReconciler {
     if marker == nil, !configuration.adoptsKeys {
       compares.append(unchangedComparison(key, in: .actual, since: 0))
     }
-    sendTransaction(
-      key, job, if: compares, [putRequest(marker?.value ?? Bytes(), at: key, in: .markers)])
+    let put = putRequest(marker?.value ?? Bytes(), at: key, in: .markers)
+    sendTransaction(key, job, if: compares, job.desired == nil ? [] : [put])
   }
 
-  mutating func startRun(_ key: Bytes) {
+  mutating func startRun(_ key: Bytes, revision: Int64) {
     guard let job = jobs[key], case .candidate(_, let created) = candidacy else {
       preconditionFailure("only the leader starts runs")
     }
@@ -134,19 +146,19 @@ extension PrefixReconciler {
     // input for an empty prefix.
     if configuration.keys.isBatch, job.desired == nil { return deleteActualAndStatusKeys(key, job) }
     convergedKeys[key] = nil
-    jobs[key]?.phase = .running(deadline: now + configuration.timeout)
+    jobs[key]?.phase = .running(since: clock)
     emit(
       .start(
         Run(
           key: key, value: job.desired?.value,
-          revision: job.desired?.modRevision ?? job.statusKeyRevision, fencingToken: created,
+          revision: revision, fencingToken: created,
           previousValue: job.record.value, previousOutput: cachedEntry(key, in: .actual)?.value)))
   }
 
   // MARK: - Ending runs
 
   mutating func cancelTimedOutRuns() {
-    for key in jobs.filter({ $0.value.deadline.map { $0 <= now } ?? false }).keys.sorted() {
+    for key in jobs.filter({ deadline(of: $0.value).map { $0 <= now } ?? false }).keys.sorted() {
       jobs[key]?.phase = .timedOut
       emit(.cancel(key: key))
     }
@@ -159,10 +171,10 @@ extension PrefixReconciler {
       case .running:
         emit(.cancel(key: key))
         jobs[key]?.phase = .abandoned
-      case .timedOut, .abandoned: jobs[key]?.phase = .abandoned
+      case .timedOut, .superseded, .abandoned: jobs[key]?.phase = .abandoned
       }
     }
-    requests = requests.filter { if case .write = $0.value { false } else { true } }
+    requests = requests.filter { if case .write = $0.value.purpose { false } else { true } }
   }
 
   mutating func handleRunResult(_ key: Bytes, _ result: RunResult) {
@@ -170,6 +182,7 @@ extension PrefixReconciler {
     switch (job.phase, result) {
     case (.marking, _), (.writing, _): preconditionFailure("a run finishes once")
     case (.abandoned, _): jobs[key] = nil
+    case (.superseded, _): finishJob(key, .done(requeueAfter: nil))
     case (.timedOut, _):
       counters.timedOutRuns += 1
       store(error: "timed out after \(configuration.timeout.goText)", of: key, job)
@@ -192,7 +205,10 @@ extension PrefixReconciler {
   // MARK: - Completion
 
   mutating func reportFailure(_ key: Bytes, _ job: KeyJob, _ reason: String) {
-    failingKeys[key] = job.desiredRevision
+    // The first failure and the last recovery change the reconciler's health.
+    if failingKeys.isEmpty { scheduleReport(after: .zero) }
+    let attempts = failingKeys[key].map { $0.revision == job.desiredRevision ? $0.attempts : 0 }
+    failingKeys[key] = (job.desiredRevision, Self.shortened(reason), (attempts ?? 0) + 1)
     if singlePass.remaining?.remove(key) != nil { singlePass.failed.insert(key) }
     warn(
       configuration.runsOnce ? "reconcile failed" : "reconcile failed; will retry",
@@ -200,8 +216,11 @@ extension PrefixReconciler {
   }
 
   mutating func finishJob(_ key: Bytes, _ outcome: WorkQueue<Bytes>.Outcome) {
+    scheduleReport()
     if outcome != .failed {
-      failingKeys[key] = nil
+      if failingKeys.removeValue(forKey: key) != nil, failingKeys.isEmpty {
+        scheduleReport(after: .zero)
+      }
       singlePass.remaining?.remove(key)
     }
     let requiredRevisions = (jobs.removeValue(forKey: key)?.requiredRevisions ?? []).filter {

@@ -8,6 +8,8 @@ extension PrefixReconciler {
   private static let recordedBytesMax = outputBytesMax + (256 << 10)
   private static let errorBytesMax = 1024
 
+  static func shortened(_ error: String) -> String { Bytes(error).prefix(errorBytesMax).text }
+
   // MARK: - Storing results
 
   /// Stores an output with the revision that it belongs to, even if the input key has changed
@@ -44,7 +46,7 @@ extension PrefixReconciler {
   mutating func store(error: String, of key: Bytes, _ job: KeyJob) {
     reportFailure(key, job, error)
     var record = job.record
-    record.error = Bytes(error).prefix(Self.errorBytesMax).text
+    record.error = Self.shortened(error)
     record.errorRevision = job.desiredRevision
     guard record != job.record else { return finishJob(key, .failed) }
     jobs[key]?.phase = .writing(.failed)
@@ -64,8 +66,8 @@ extension PrefixReconciler {
 
   // MARK: - Transactions
 
-  /// Sends a transaction whose first operation changes the status key. Comparing its revision
-  /// prevents a delayed transaction from undoing a later one.
+  /// Sends a transaction whose first operation, if any, changes the status key. Comparing its
+  /// revision prevents a delayed transaction from undoing a later one.
   mutating func sendTransaction(
     _ key: Bytes, _ job: KeyJob, if compares: [Compare], _ operations: [RequestOp.Request]
   ) {
@@ -108,11 +110,14 @@ extension PrefixReconciler {
 
   private mutating func handleCommittedWrite(_ key: Bytes, _ job: KeyJob, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
+    if job.phase == .marking, job.desired == nil { return startRun(key, revision: revision) }
     uncertainStatusKeys.remove(key)
     jobs[key]?.statusKeyRevision = revision
     jobs[key]?.requiredRevisions.append(
       .init(informer: WatchedPrefix.markers.rawValue, revision: revision))
-    guard case .writing(let outcome) = job.phase else { return startRun(key) }
+    guard case .writing(let outcome) = job.phase else {
+      return startRun(key, revision: job.desiredRevision)
+    }
     let changedActual =
       switch response.responses.dropFirst().first?.response {
       // Deleting a missing key causes no watch event, so the job must not wait for one.

@@ -25,6 +25,10 @@ public struct PrefixReconciler: Core {
     public var leaseSeconds: Int64 = 10
     /// Whether output keys that this reconciler did not write may be overwritten and deleted.
     public var adoptsKeys = false
+    /// Whether most of the keys may be deleted at once.
+    public var allowsMassDeletion = false
+    /// Whether a run is cancelled when its desired key changes.
+    public var cancelsSupersededRuns = false
     /// In batch mode, how long the input keys must be unchanged before they are reconciled.
     public var debounce = Duration.milliseconds(250)
     public var runsOnce = false
@@ -59,23 +63,6 @@ public struct PrefixReconciler: Core {
     /// The output is the new actual value. A deletion's output and delay are ignored.
     case succeeded(output: Bytes, requeueAfter: Duration? = nil)
     case failed(reason: String)
-  }
-
-  /// An error that no retry can fix.
-  public enum FatalFailure: Equatable, Sendable {
-    public enum Access: Sendable { case read, write }
-
-    case permissionDenied(Access, prefix: Bytes)
-    /// The output prefix already belongs to another input prefix or mode, as recorded in `key`.
-    case boundToOtherPrefix(desired: Bytes, key: Bytes)
-    /// The reconciler with this state prefix has an output prefix that overlaps this one.
-    case overlapsOther(state: Bytes)
-    /// The store requires a user, or has rejected the password.
-    case notAuthenticated(EtcdStatus)
-    /// With `runsOnce`: these keys failed or were skipped.
-    case notReconciled(keys: [Bytes])
-    /// With `runsOnce`: the run was interrupted, or could not start, for this reason.
-    case incomplete(String)
   }
 
   public enum Event: CoreEvent, Sendable {
@@ -116,6 +103,9 @@ public struct PrefixReconciler: Core {
     case keepAlive(lease: Int64, sentAt: Instant)
     case overlapQuery
     case campaign(lease: Int64)
+    /// A read that only shows the store's revision.
+    case revisionQuery
+    case report
     case list(WatchedPrefix)
     /// The transaction of the key's job.
     case write(key: Bytes)
@@ -132,7 +122,7 @@ public struct PrefixReconciler: Core {
   let configuration: Configuration
   let election: ElectionKeys
   var random: PRNG
-  var now = Instant(nanoseconds: 0)
+  var clock = ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var counters = PrefixReconcilerStatus.Counters()
 
   var lease: SessionLease
@@ -154,6 +144,8 @@ public struct PrefixReconciler: Core {
   var retries = LowPriorityKeyQueue()
   var batch = BatchModeState()
   var singlePass = SinglePassState()
+  var report = ReportState()
+  var safeguards = SafeguardState()
   var jobs: [Bytes: KeyJob] = [:]
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
@@ -163,12 +155,13 @@ public struct PrefixReconciler: Core {
   /// which it must run again even if it is unchanged.
   var convergedKeys: [Bytes: Instant?] = [:]
   /// The keys whose last run failed, with the desired revision of that run.
-  var failingKeys: [Bytes: Int64] = [:]
+  var failingKeys: [Bytes: (revision: Int64, error: String, attempts: Int)] = [:]
   var skippedKeys: Set<Bytes> = []
   /// The output keys that this reconciler did not write, and leaves unchanged.
   var foreignKeys: Set<Bytes> = []
 
-  var requests: [StoreCallID: RequestPurpose] = [:]
+  /// The calls in progress, each with the highest revision that was known when it was sent.
+  var requests: [StoreCallID: (purpose: RequestPurpose, knownRevision: Int64)] = [:]
   private var lastID: UInt64 = 0
   private var phase = Phase.running
   private var fatalFailure: FatalFailure?
@@ -183,12 +176,13 @@ public struct PrefixReconciler: Core {
   }
 
   var isRunning: Bool { phase == .running }
+  var now: Instant { clock.instant }
 
   public mutating func step(
     _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
   ) {
     guard phase != .stopped else { return }
-    now = moment.instant
+    clock = moment
     // Check the lease first, because leadership may have been lost while the process was suspended
     // and these events were waiting.
     updateLeadership()
@@ -207,9 +201,11 @@ public struct PrefixReconciler: Core {
       updateLeadership()
       cancelTimedOutRuns()
       queueBatchIfDue()
+      stopIfMostKeysAreDeleted()
       startJobs()
       if configuration.runsOnce { checkSinglePassProgress() }
     }
+    publishReportIfDue()
     continueStopping()
     if let nextDue { emit(.wake(nextDue)) }
     effects += pendingEffects
@@ -221,8 +217,9 @@ public struct PrefixReconciler: Core {
     case .running:
       var times = [lease.nextDue, queue.nextDue, leadership == .standby ? nil : leaseDeadline]
       times += [batch.due, leadership == .active ? nil : singlePass.startDeadline]
+      if report.sent == nil { times.append(report.due) }
       if case .none(let retryAt) = candidacy, lease.id != nil { times.append(retryAt) }
-      times += caches.values.map(\.informer.nextDue) + jobs.values.map(\.deadline)
+      times += caches.values.map(\.informer.nextDue) + jobs.values.map(deadline)
       return times.compactMap(\.self).min()
     case .cancelling(let until): return until
     case .revoking, .stopped: return nil
@@ -230,15 +227,18 @@ public struct PrefixReconciler: Core {
   }
 
   private mutating func handle(_ result: StoreResult, of id: StoreCallID) {
-    switch requests.removeValue(forKey: id) {
+    // A rollback drops the requests of the leader, including this one.
+    if let request = requests[id] { checkRevision(of: result, isAtLeast: request.knownRevision) }
+    switch requests.removeValue(forKey: id)?.purpose {
     case .grant(let sentAt): handleLeaseGrant(result, sentAt: sentAt)
     case .keepAlive(let lease, let sentAt): handleLeaseRenewal(lease, result, sentAt: sentAt)
     case .overlapQuery: handlePrefixOverlapCheck(result)
     case .campaign(let lease): handleCampaignResult(result, lease: lease)
     case .list(let source): handleListPage(result, of: source)
     case .write(let key): handleWriteResult(key, result)
+    case .report: handleReportResult(result)
     case .revoke: finishStopping()
-    case nil: break
+    case .revisionQuery, nil: break
     }
   }
 
@@ -247,6 +247,7 @@ public struct PrefixReconciler: Core {
   mutating func stop(error: FatalFailure?) {
     guard isRunning else { return }
     fatalFailure = error
+    prepareLastReport(for: error)
     phase = .cancelling(until: now + configuration.gracePeriod + .seconds(2))
     stepDown(because: "shutting down")
     dropCache(.candidates)
@@ -254,7 +255,8 @@ public struct PrefixReconciler: Core {
 
   /// Revokes the lease after the runs have ended, so that the next leader's runs do not overlap.
   private mutating func continueStopping() {
-    guard case .cancelling(let until) = phase, jobs.isEmpty || until <= now else { return }
+    guard case .cancelling(let until) = phase, jobs.isEmpty && !report.isWritingLast || until <= now
+    else { return }
     guard let id = lease.id else { return finishStopping() }
     phase = .revoking
     send(.leaseRevoke(id: id), for: .revoke)
@@ -290,7 +292,7 @@ public struct PrefixReconciler: Core {
 
   mutating func send(_ call: StoreCall, for request: RequestPurpose) {
     let id = StoreCallID(nextID())
-    requests[id] = request
+    requests[id] = (request, safeguards.highestRevision)
     emit(.store(.call(id, call)))
   }
 }

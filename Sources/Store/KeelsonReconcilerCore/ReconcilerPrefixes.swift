@@ -8,10 +8,12 @@ import EtcdAPI
 ///     /reconcilers/<ACTUAL>/desired          the desired prefix of this actual prefix
 ///     /reconcilers/<ACTUAL>/election/<lease> one key for each running replica
 ///     /reconcilers/<ACTUAL>/keys/<key>       the status key, from the first run to the deletion
+///     /reconcilers/<ACTUAL>/report           the leader's `ReconcilerReport`
+///     /reconcilers/<ACTUAL>/suspended        the reason why no replica may run
 ///
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
 /// the same actual prefix join the same election. If every host runs the program, each writes under
-/// `ACTUAL<host>/` and has its election and status keys under
+/// `ACTUAL<host>/` and has its election, status keys and report under
 /// `/reconcilers/<ACTUAL>/hosts/<host>/`.
 public struct ReconcilerPrefixes: Hashable, Sendable {
   public enum Failure: Error, Equatable, CustomStringConvertible {
@@ -42,8 +44,10 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
   public let state: Bytes
   /// Whether all input keys are reconciled together, into the single output key `batchKey`.
   public let isBatch: Bool
-  private let host: String?
+  public let host: String?
 
+  /// The prefix of the state of all reconcilers.
+  public static let root: Bytes = "/reconcilers/"
   public static let batchKey: Bytes = "all"
   /// The maximum length of a key without its prefix.
   public static let keyBytesMax = 4096
@@ -74,22 +78,14 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
     (self.isBatch, self.host) = (isBatch, host)
   }
 
-  /// Returns the possible configurations of a reconciler that writes to `actual`: with or without
-  /// batch mode, and with or without a prefix for each host. A configuration is in use if the
-  /// store's `binding` key has its `bindingValue`.
-  public static func possibleReconcilers(desired: Bytes, actual: Bytes) -> [ReconcilerPrefixes] {
-    guard let desired = desired.utf8, let actualText = actual.utf8 else { return [] }
-    var locations: [(actual: String, host: String?)] = [(actualText, nil), (actualText, "HOST")]
-    if actualText.hasSuffix(bytes: "/"),
-      let (base, host) = actual.prefix(actual.count - 1).text.split(atLast: "/")
-    {
-      locations.append((base + "/", String(host)))
-    }
-    return locations.flatMap { location in
-      [false, true].compactMap {
-        try? ReconcilerPrefixes(
-          desired: desired, actual: location.actual, isBatch: $0, host: location.host)
-      }
+  /// Returns the state prefixes of the reconcilers that `actual` may refer to: as their prefix, as
+  /// that prefix without its final slash, or as the prefix of one of their hosts.
+  public static func possibleStates(actual: Bytes) -> [Bytes] {
+    let isDirectory = actual.text.hasSuffix(bytes: "/")
+    let name = isDirectory ? actual.prefix(actual.count - 1).text : actual.text
+    let shared = name.split(atLast: "/").map { Bytes($0.before + "/") }
+    return [actual, isDirectory ? nil : Bytes(name + "/"), shared].compactMap {
+      $0.map(statePrefix)
     }
   }
 
@@ -122,11 +118,14 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
     return Bytes(joining: [desired] + flags.map { Bytes("\0" + $0) })
   }
 
+  var suspension: Bytes { Bytes(joining: [state, "suspended"]) }
+
   private var hostState: Bytes {
     Bytes(joining: [state, Bytes(host.map { "hosts/\($0)/" } ?? "")])
   }
 
   var election: Bytes { Bytes(joining: [hostState, "election/"]) }
+  var report: Bytes { Bytes(joining: [hostState, "report"]) }
   public var markers: Bytes { Bytes(joining: [hostState, "keys/"]) }
 
   /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
