@@ -39,7 +39,11 @@ extension ComponentHarness {
 
   func write(_ intent: WriteIntent) throws {
     var context = PlanContext(now: moment.wall, random: PRNG(seed: UInt64(store.revision)))
-    let view = ClusterView(objects(.namespace) + objects(.resourceQuota))
+    let allocations = store.keys(under: "/allocations/").compactMap {
+      try? StoredObject(decoding: $0)
+    }
+    let view = ClusterView(
+      [.namespace, .resourceQuota, .replicaSet].flatMap(objects) + allocations)
     let transaction = try ObjectRegistry(writer: "test").transaction(
       for: WriteStep([intent]), in: view, context: &context)
     _ = store.txn(transaction.txnRequest(eventLease: 0))

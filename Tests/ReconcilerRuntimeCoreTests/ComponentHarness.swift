@@ -67,6 +67,7 @@ final class Process {
   var isPaused = false
   var hasStopped = false
   var notes: [LogMessage] = []
+  var problems: [OperationalProblem] = []
   var wakeAt: Instant?
   /// Decides how each call is delivered. Commits and campaigns are transactions.
   var delivery: (StoreCall) -> Delivery = { _ in .immediate }
@@ -169,6 +170,7 @@ final class Process {
       progressRequests += 1
       watches[id]?.needsProgress = true
     case .saveLease(let lease): savedLease = lease
+    case .setProblems(let current): problems = current
     case .delegate(let ticket, let step): delegated.append((ticket, step))
     case .requestUsage(let ticket, _), .runExternalCall(let ticket, _): tickets.append(ticket)
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)

@@ -17,6 +17,9 @@ public struct ReconcilePlan: Equatable, Sendable {
   /// An external call to run. The key is reconciled again with the outcome in
   /// `PlanContext.externalCallOutcome`.
   public var externalCall: ExternalProgramCall?
+  /// Why the reconciler ignores the API object of this key. It is reported as an Event, and by
+  /// `keelson status` until a later plan has no problem.
+  public var problem: String?
 
   public enum StepOrder: Hashable, Sendable {
     /// Each step starts after the previous one is committed.

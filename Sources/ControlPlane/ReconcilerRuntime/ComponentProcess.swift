@@ -97,6 +97,7 @@ public final class ComponentProcess {
     case .wake(let due): host.scheduleTick(at: due)
     case .note(let entry):
       logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
+    case .setProblems(let problems): ProcessProblemsFile.set(problems, of: "ignored objects")
     case .stopped:
       host.close()
       caller.close()

@@ -103,6 +103,7 @@ extension ControlComponent {
     let plan = reconcile(index, key, context: &context)
     runners[index].viewIndex = context.index.take()
     runners[index].counters.plans += 1
+    recordProblem(of: plan, for: key, in: index)
     if let usageRequest = plan.podMetricsRequest {
       requestPodMetrics(usageRequest, for: key, of: index)
     }

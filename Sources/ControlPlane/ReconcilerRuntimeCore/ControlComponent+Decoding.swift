@@ -21,6 +21,12 @@ extension ControlComponent {
     configuration.crashContext?.setCurrentWork(
       reconciler: KeyQuarantine.informer, key: change.key, revision: value.modRevision)
     guard let new = decodeObject(value, at: key) else { return (view.remove(key), nil) }
+    if case .object(let object) = key, StoredObjectCheck.applies(to: object.kind),
+      let problem = StoredObjectCheck.problem(in: new.json, at: object, accepted: view[key]?.json)
+    {
+      _ = substituteForInvalidValue(for: value, at: key, because: problem)
+      return (view.remove(key), nil)
+    }
     return (view.put(new, at: now.wall), new)
   }
 
@@ -78,10 +84,11 @@ extension ControlComponent {
     if case .desiredIngress = key { return empty }
     if case .policy = key { return empty }
     view.unreadable[key] = empty
+    if case .object(let object) = key { ignoredObjects.record(reason, of: object, by: nil) }
     if case .object(let object) = key, object.kind != .event {
       queueWarningEvent(
         about: object, "UnreadableObject",
-        "Cannot read store key \(value.key.text): \(reason). Restore or delete the key.")
+        "Ignoring store key \(value.key.text): \(reason). Restore or delete the key.")
     }
     return nil
   }

@@ -81,6 +81,8 @@ public struct ControlComponent: Core, Sendable {
     /// Deliver a `tick` no later than this time.
     case wake(at: Instant)
     case note(LogMessage)
+    /// Replace the problems that `keelson status` reports for this process.
+    case setProblems([OperationalProblem])
     /// The shutdown that `stop` requested is complete.
     case stopped
   }
@@ -136,6 +138,7 @@ public struct ControlComponent: Core, Sendable {
   var eventLease = EventLease()
   var pipeline = SharedKeyWritePipeline()
   var quarantine: KeyQuarantine
+  var ignoredObjects = IgnoredObjects()
   var warnings: [PendingWarningEvent] = []
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
@@ -211,6 +214,7 @@ public struct ControlComponent: Core, Sendable {
       reconcileQueuedKeys(of: busy)
       configuration.crashContext?.clear()
       sendWarnings()
+      emitChangedProblems()
       releaseExpiredPodTrees()
     }
     scheduleWakeup()

@@ -59,7 +59,7 @@ extension ObjectRegistry {
       // The final state of a pod includes its deletion timestamp. Other objects are removed
       // unchanged.
       transaction.remove(key, finalState: key.kind == .pod ? object : old.json)
-      releaseAddressesAndPorts(old.json, at: key, into: &transaction)
+      releaseAddressesAndPorts(old.json, at: key, in: view, into: &transaction)
     }
   }
 

@@ -13,6 +13,9 @@ extension ObjectRegistry {
     context: inout PlanContext, into transaction: inout ObjectTransaction
   ) throws(WriteRejection) {
     let key = Self.objectKey(of: old)
+    if old.meta.uid.isEmpty, StoredObjectCheck.applies(to: key.kind) {
+      return try restoreUID(of: old, updatingTo: json, in: view, &context, &transaction)
+    }
     let current = old.json
     // An unchanged spec is replaced by the stored one, which makes later comparisons immediate and
     // keeps the parts that are held as text.
@@ -60,7 +63,7 @@ extension ObjectRegistry {
       try runValidatingAdmission(
         object, attempt, in: view, admission, notes: &transaction.warningsAndAnnotations)
       transaction.remove(key, finalState: object)
-      releaseAddressesAndPorts(before, at: key, into: &transaction)
+      releaseAddressesAndPorts(before, at: key, in: view, into: &transaction)
     } else {
       let allocations = try allocateAddressesAndPorts(
         for: key, &object, replacing: before, in: view, &context, &transaction)
@@ -71,6 +74,27 @@ extension ObjectRegistry {
       try Self.enforceLimitsAndQuota(
         of: key.kind, object, replacing: before, in: view, into: &transaction)
     }
+  }
+
+  /// Updates an object from which a direct write has removed the UID. It gets the one that its
+  /// dependents refer to, so that they are not deleted.
+  private func restoreUID(
+    of old: StoredObject, updatingTo json: JSONObject, in view: ClusterView,
+    _ context: inout PlanContext, _ transaction: inout ObjectTransaction
+  ) throws(WriteRejection) {
+    let key = Self.objectKey(of: old)
+    var repaired = old.json
+    repaired.metadata.uid =
+      [json.metadata.uid, view.uidInDependents(of: key) ?? ""].first { !$0.isEmpty }
+      ?? ObjectNameGenerator.generateUID(&context.random)
+    let restored = StoredObject(
+      key: old.key, json: repaired, createRevision: old.createRevision, modRevision: old.modRevision
+    )
+    let count = transaction.writes.count
+    try update(restored, to: json, in: view, context: &context, into: &transaction)
+    guard transaction.writes.count == count else { return }
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    transaction.put(key, repaired)
   }
 
   /// Returns the stored and the updated object in the form in which they are compared.
@@ -192,7 +216,7 @@ extension ObjectRegistry {
     transaction.addCompare(old.key, modRevision: old.modRevision)
     if Self.isReadyForRemoval(object, key.kind), !Self.isReadyForRemoval(current, key.kind) {
       transaction.remove(key, finalState: object)
-      releaseAddressesAndPorts(current, at: key, into: &transaction)
+      releaseAddressesAndPorts(current, at: key, in: view, into: &transaction)
     } else {
       transaction.put(key, object)
     }

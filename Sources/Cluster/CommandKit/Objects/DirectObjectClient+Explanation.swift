@@ -19,7 +19,7 @@ extension DirectObjectClient {
     for (kind, namespace) in ObjectStatusExplainer.requiredCollections(
       for: object, types: view.types)
     {
-      for found in try await list(kind, in: namespace).objects {
+      for found in try await list(kind, in: namespace, skipsUnreadable: true).objects {
         _ = view.put(found.withKindName(as: kind))
       }
     }

@@ -31,8 +31,11 @@ struct OwnerClassification {
     else { return live.append(reference) }
     let ownerKey = ObjectKey(
       kind, namespace: kind.isNamespaced ? key.namespace : "", name: reference.name)
-    if view.isUnreadable(.object(ownerKey)) { return live.append(reference) }
     let named = view[ownerKey]
+    // An owner without a UID was overwritten in the store, and not replaced.
+    if view.isUnreadable(.object(ownerKey)) || named?.meta.uid == "" {
+      return live.append(reference)
+    }
     let found = named?.meta.uid == reference.uid ? named : view.object(uid: reference.uid)
     if let found, let foundKey = found.objectKey, foundKey.kind == kind {
       if foundKey.namespace == ownerKey.namespace {

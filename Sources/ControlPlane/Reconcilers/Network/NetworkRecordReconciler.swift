@@ -16,7 +16,9 @@ public struct NetworkRecordReconciler: Reconciler {
   public init(kinds: [Kind] = Kind.all) {
     let optional = kinds.filter { $0 == .serviceCIDR }
     collections =
-      .collections([.service, .endpointSlice, .node, .namespace] + optional) + [.network]
+      .collections([.service, .endpointSlice, .node, .namespace] + optional) + [
+        .allocations, .network,
+      ]
   }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -32,11 +34,24 @@ public struct NetworkRecordReconciler: Reconciler {
         .key(.record(.service(ServiceName(namespace: namespace.name, name: $0.meta.name))))
       }
     }
+    if let key = (new ?? old)?.key, key.collection == .allocations {
+      return Self.recordKeys(ofServicesNaming: [key], in: view)
+    }
     let before = Self.networkRecord(of: old, in: view)
     let after = Self.networkRecord(of: new, in: view)
     guard before != after else { return [] }
     // The two keys differ if a slice was moved to another Service.
     return [after, before].compactMap { $0.map { .key(.record($0.key)) } }
+      + Self.recordKeys(
+        ofServicesNaming: [old, new].flatMap { $0?.allocationKeys ?? [] }, in: view)
+  }
+
+  private static func recordKeys(ofServicesNaming allocations: [StoreKey], in view: ClusterView)
+    -> [WorkKey]
+  {
+    allocations.flatMap(view.services).compactMap(\.objectKey).map {
+      .key(.record(.service(ServiceName(namespace: $0.namespace, name: $0.name))))
+    }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
@@ -44,7 +59,17 @@ public struct NetworkRecordReconciler: Reconciler {
   {
     guard case .key(.record(let key)) = key else { return .nothing }
     let existing = view[.record(key)]
-    var desired = Self.networkRecord(of: view[Self.sourceObjectKey(of: key)], in: view)
+    let source = view[Self.sourceObjectKey(of: key)]
+    if let source, let conflict = view.allocationConflict(of: source) {
+      // An address may have moved between Services in writes that have not arrived yet.
+      guard view.syncedRevision >= source.modRevision else {
+        return .waiting(for: source.modRevision)
+      }
+      var plan = existing.map { ReconcilePlan.singleWrite(.remove($0)) } ?? .nothing
+      plan.problem = conflict
+      return plan
+    }
+    var desired = Self.networkRecord(of: source, in: view)
     if case .node(let name, var record?)? = desired {
       record.serviceRanges = ServiceRanges.additionalRanges(in: view, includingDeleted: true)
       desired = .node(name, record)

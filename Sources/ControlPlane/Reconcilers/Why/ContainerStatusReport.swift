@@ -75,6 +75,9 @@ struct ContainerStatusReport {
     case "StartError": "correct its command"
     case _ where exit?.exitCode == Self.seccompExitCode:
       "the seccomp profile kills 32-bit programs; see 'keelson help containers'"
+    case _ where exit?.exitCode == 0 && (spec?.livenessProbe ?? spec?.startupProbe) != nil:
+      "check its \(spec?.livenessProbe == nil ? "startup" : "liveness") probe, because a failure "
+        + "of that probe stops the container"
     case _ where exit?.exitCode == 0: "use a Job for a task that runs to completion"
     default: "run 'keelson logs\(pod.namespaceFlag) \(pod.meta.name) -c \(status.name)'"
     }

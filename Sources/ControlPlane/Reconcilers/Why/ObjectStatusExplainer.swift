@@ -3,6 +3,7 @@ import JSON
 import ObjectRules
 public import Objects
 public import ReconcilerKit
+import Registry
 public import Schemas
 
 /// Explains why an object is not in its desired state, for `keelson why`.
@@ -59,6 +60,13 @@ public struct ObjectStatusExplainer {
   }
 
   public func explain(_ object: StoredObject) -> StatusExplanation {
+    if let key = object.objectKey,
+      let problem = StoredObjectCheck.problem(in: object.json, at: key)
+    {
+      return StatusExplanation(
+        "\(object.title) is ignored", "its value in the store is invalid", problem,
+        suggestion: "apply a valid manifest, or see 'keelson help sidecars'")
+    }
     if object.meta.isBeingDeleted { return explainDeletion(of: object) }
     if let claim = VolumeClaim(object) { return explain(claim: claim, followsPods: true) }
     switch object.objectKey?.kind {

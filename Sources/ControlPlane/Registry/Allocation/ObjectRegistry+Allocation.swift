@@ -21,14 +21,15 @@ extension ObjectRegistry {
     guard key.kind == .service else { return [] }
     let before = old.map { CoreV1.Service($0).spec } ?? .empty
     let spec = CoreV1.Service(object).spec
-    guard old == nil || spec != before else { return [] }
+    guard old == nil || spec != before || ServiceAllocations.lacksAddress(spec) else { return [] }
     let ranges = serviceRanges.includingServiceCIDRs(in: view)
     var families = ServiceIPFamilyResolver(
       spec, replacing: before, configured: ranges.networks.map(\.family))
     let familyErrors = families.resolveIPFamilies()
     guard familyErrors.isEmpty else { throw .invalid(.service, name: key.name, familyErrors) }
     var allocation = ServiceAllocator(
-      ranges: ranges, key: key, spec: families.spec, previous: ServiceAllocations(before),
+      ranges: ranges, key: key, spec: families.spec,
+      previous: ServiceAllocations(before).excludingOthers(than: key, in: view),
       isNew: old == nil, view: view)
     let errors = try allocation.allocateIntoSpec(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
@@ -52,10 +53,12 @@ extension ObjectRegistry {
 
   /// Frees a removed Service's addresses and node ports, and deletes its Endpoints.
   func releaseAddressesAndPorts(
-    _ object: JSONObject, at serviceKey: ObjectKey, into transaction: inout ObjectTransaction
+    _ object: JSONObject, at serviceKey: ObjectKey, in view: ClusterView,
+    into transaction: inout ObjectTransaction
   ) {
     guard serviceKey.kind == .service else { return }
-    for key in ServiceAllocations(CoreV1.Service(object).spec).keys {
+    let held = ServiceAllocations(CoreV1.Service(object).spec)
+    for key in held.excludingOthers(than: serviceKey, in: view).keys {
       transaction.writes.append(.delete(key: key))
     }
     // A later Service with this name must not route to the old addresses. The Endpoints are deleted
@@ -63,31 +66,6 @@ extension ObjectRegistry {
     // Service or are waiting for one.
     let endpoints = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     transaction.writes.append(.delete(key: .object(endpoints)))
-  }
-}
-
-/// The cluster IPs and node ports that a Service holds.
-struct ServiceAllocations {
-  private(set) var addresses: [String] = []
-  private(set) var ports: [Int64] = []
-
-  init(_ spec: CoreV1.ServiceSpec) {
-    let fields = ServiceSpecFields(spec.json)
-    if fields.needsAddress, !fields.isHeadless {
-      for text in spec.clusterIPs {
-        // Different spellings of an address count as one.
-        let address = AddressLiteral(text)?.text ?? text
-        if !addresses.contains(address) { addresses.append(address) }
-      }
-    }
-    let numbers = spec.ports.map(\.nodePort) + [spec.healthCheckNodePort]
-    var seen: Set<Int64> = [0]
-    ports = numbers.filter { seen.insert($0).inserted }
-  }
-
-  var keys: [StoreKey] {
-    addresses.map { .allocation(.clusterAddress, name: $0) }
-      + ports.map { .allocation(.nodePort, name: String($0)) }
   }
 }
 
@@ -130,8 +108,7 @@ struct ServiceAllocator {
 
   /// Returns whether an allocation key exists and names another Service.
   private func isReserved(_ allocation: StoreKey) -> Bool {
-    guard let owner = view[allocation]?.json else { return false }
-    return owner["namespace"]?.string != key.namespace || owner["name"]?.string != key.name
+    view.holder(of: allocation).map { $0 != key } ?? false
   }
 
   // MARK: - Addresses

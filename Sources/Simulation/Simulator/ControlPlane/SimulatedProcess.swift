@@ -182,7 +182,7 @@ final class SimulatedProcess {
       if case .call(_, .range) = effect { cluster.counters.reads += 1 }
       client?.perform(effect)
     // A restarted process does not reuse its lease in the simulation, so the lease is not saved.
-    case .saveLease: break
+    case .saveLease, .setProblems: break
     case .delegate: preconditionFailure("a simulated component follows no webhooks")
     case .runExternalCall: preconditionFailure("no simulated reconciler has a program to run")
     case .requestUsage(let ticket, let query):
