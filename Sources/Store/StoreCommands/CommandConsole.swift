@@ -13,6 +13,10 @@ public typealias RecordDecoder = @Sendable (_ key: Bytes, _ value: Bytes) -> JSO
 public typealias BucketReader =
   @Sendable (_ snapshot: borrowing FileDescriptor, _ bucket: Bytes) throws -> [Bytes: Bytes]
 
+public typealias ObjectWriter =
+  @Sendable (PutRequest, StoreClient, _ timeout: Duration?) async throws(CommandFailure) ->
+  PutResponse
+
 /// The I/O and environment that a store client command can use. The executable provides it.
 public struct CommandConsole: Sendable {
   public var loop: EventLoop
@@ -36,6 +40,11 @@ public struct CommandConsole: Sendable {
   /// Whether a server listens on a port of 127.0.0.1. Nil if the console has no network.
   public var isListening: (@Sendable (UInt16) -> Bool)?
   public var decodeRecord: RecordDecoder
+  /// Writes a key under `/registry/` as the API server would. With a timeout, it also waits until
+  /// the object is ready.
+  public var putObject: ObjectWriter?
+  /// Returns the prefixes that each built-in reconciler watches, by its name.
+  public var builtInReconcilers: @Sendable () -> [String: [String]] = { [:] }
 
   public init(
     loop: EventLoop,

@@ -1,4 +1,4 @@
-import EtcdAPI
+public import EtcdAPI
 
 /// The failure of a command: its message for standard error, and its exit code.
 public struct CommandFailure: Error, Hashable, Sendable {
@@ -39,7 +39,7 @@ public struct CommandFailure: Error, Hashable, Sendable {
 }
 
 extension CommandFailure {
-  init(_ error: StoreError) {
+  public init(_ error: StoreError) {
     switch error {
     case .credentials, .endpoint:
       self.init(.badArguments, error.description)

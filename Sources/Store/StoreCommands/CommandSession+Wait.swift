@@ -8,43 +8,66 @@ extension CommandSession {
     guard request.revision == 0 else {
       throw CommandFailure(.badArguments, "--wait cannot be used with --rev")
     }
-    let limit = values.isGiven("command-timeout") ? values.duration("command-timeout") : nil
+    let limit = values.isGiven("command-timeout") ? values.duration("command-timeout") : .zero
+    let count = RangeRequest(key: request.key, rangeEnd: request.rangeEnd, countOnly: true)
     let client = try makeClient()
-    let failure: CommandFailure? = await withTaskGroup(of: CommandFailure?.self) { group in
-      group.addTask {
-        do throws(StoreError) {
-          try await client.awaitKey(from: request.key, to: request.rangeEnd)
-          return nil
-        } catch {
-          return CommandFailure(error)
-        }
-      }
-      if let limit {
-        group.addTask {
-          try? await Task.sleep(for: limit)
-          return CommandFailure(.error, "the key did not appear within \(limit.goText)")
-        }
-      }
-      defer { group.cancelAll() }
-      return await group.next() ?? nil
+    try await withTimeout(limit, "the key did not appear") { () async throws(CommandFailure) in
+      try await client.awaitRange(count) { $0.count > 0 ? () : nil }
     }
-    if let failure { throw failure }
   }
 }
 
 extension StoreClient {
-  fileprivate func awaitKey(from key: Bytes, to end: Bytes) async throws(StoreError) {
+  /// Reads a range again after each change of it, until `result` returns a value.
+  func awaitRange<Value>(_ request: RangeRequest, _ result: (RangeResponse) -> Value?)
+    async throws(CommandFailure) -> Value
+  {
     while true {
-      let found = try await range(RangeRequest(key: key, rangeEnd: end, countOnly: true))
-      guard found.count == 0 else { return }
-      let start = (found.header?.revision ?? 0) + 1
-      var batches = watch(WatchCreateRequest(key: key, rangeEnd: end, startRevision: start))
-        .makeAsyncIterator()
       do throws(StoreError) {
+        let found = try await range(request)
+        if let value = result(found) { return value }
+        let start = (found.header?.revision ?? 0) + 1
+        var batches = watch(
+          WatchCreateRequest(key: request.key, rangeEnd: request.rangeEnd, startRevision: start)
+        ).makeAsyncIterator()
         guard try await batches.next() != nil else { throw .cancelled }
       } catch {
-        guard case .compacted = error else { throw error }
+        guard case .compacted = error else { throw CommandFailure(error) }
       }
     }
   }
+}
+
+typealias CommandTask = @Sendable () async throws(CommandFailure) -> Void
+
+/// Runs two tasks until the first one ends, and cancels the other.
+func race(_ first: @escaping CommandTask, _ second: @escaping CommandTask)
+  async throws(CommandFailure)
+{
+  let failure: CommandFailure? = await withTaskGroup(of: CommandFailure?.self) { group in
+    for task in [first, second] {
+      group.addTask {
+        do throws(CommandFailure) { try await task() } catch { return error }
+        return nil
+      }
+    }
+    defer { group.cancelAll() }
+    return await group.next() ?? nil
+  }
+  if let failure { throw failure }
+}
+
+/// Runs a task, and fails with `problem` after the limit. Zero means no limit.
+func withTimeout(_ limit: Duration, _ problem: String, _ task: @escaping CommandTask)
+  async throws(CommandFailure)
+{
+  guard limit > .zero else { return try await task() }
+  try await race(task) { () async throws(CommandFailure) in
+    try await pause(for: limit)
+    throw CommandFailure(.error, "\(problem) within \(limit.goText)")
+  }
+}
+
+func pause(for duration: Duration) async throws(CommandFailure) {
+  do { try await Task.sleep(for: duration) } catch { throw CommandFailure(.cancelled) }
 }

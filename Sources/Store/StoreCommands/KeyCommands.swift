@@ -38,12 +38,31 @@ extension StoreCommand {
 
   static let put = StoreCommand(
     "put", operands: "<key> [value, else from standard input]",
-    summary: "Put the given key into the store.", flags: KeyCommandArguments.declarePutFlags
+    summary: "Put the given key into the store.",
+    flags: { flags in
+      KeyCommandArguments.declarePutFlags(&flags)
+      flags.declare(
+        "raw", .boolean,
+        help: "under /registry/: store the bytes as they are, without defaults or validation")
+      ReconcilerWait.declareFlags(
+        &flags, help: "wait until the key's reconcilers have applied the value; exit with 1 if not")
+    }
   ) { (values, session) async throws(CommandFailure) in
+    let timeout = try ReconcilerWait.timeout(in: values)
     let request = try KeyCommandArguments.makePutRequest(values, input: session.console.readAll)
     try session.rejectTableFormat()
+    if request.key.hasPrefix("/registry/"), !values.boolean("raw"),
+      let putObject = session.console.putObject
+    {
+      let response = try await putObject(request, try session.makeClient(), timeout)
+      return try session.show(response, using: session.printer.render)
+    }
     let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.put(request)
+    }
+    if let timeout {
+      try await session.awaitReconcilers(
+        of: request.key, at: response.header?.revision ?? 0, timeout: timeout)
     }
     try session.show(response, using: session.printer.render)
   }

@@ -36,7 +36,7 @@ public struct StoreCommand: Sendable {
     [.get, .put, .delete, .txn, .compact, .defragment, .watch], leaseCommands, alarmCommands,
     [.lock, .elect], authCommands, userCommands, roleCommands, memberCommands,
     [.moveLeader, .snapshotSave, .importing, .makeMirror], endpointCommands, checkCommands,
-    downgradeCommands, [.version], certificateRolesCommands, [.diff],
+    downgradeCommands, [.version], certificateRolesCommands, [.diff, .reconcilers],
   ]
 
   /// Moves flags from before the subcommand to after it, because etcdctl accepts both: `-w table

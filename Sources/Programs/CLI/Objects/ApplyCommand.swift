@@ -31,7 +31,8 @@ extension Command {
       }
       guard values.boolean("wait") else { return 0 }
       return try await ReadinessWaiter(client: client, loop: loop).waitUntilReady(
-        for: ManifestApplyPlanner.sortedInApplyOrder(manifests), timeout: values.duration("timeout")
+        for: ManifestApplyPlanner.sortedInApplyOrder(manifests).map(\.key),
+        timeout: values.duration("timeout")
       )
     }
   }

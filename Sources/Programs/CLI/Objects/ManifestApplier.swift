@@ -43,6 +43,31 @@ struct ManifestApplier {
     }
   }
 
+  /// Creates the object, or replaces all of its fields, as `kubectl replace` does.
+  func replace(_ manifest: Manifest) async throws {
+    for namespace in try await missingSystemNamespaces(of: [manifest]) {
+      _ = try await write(namespace, isDryRun: false)
+    }
+    let key = ObjectKey(manifest.served, namespace: manifest.namespace, name: manifest.name)
+    for attempt in 1...Self.attemptsMax {
+      var json = manifest.json
+      let current = try await client.object(key)
+      json.editMember("metadata") {
+        $0["resourceVersion"] = current?.json["metadata"]?["resourceVersion"]
+      }
+      let path =
+        try current == nil ? ObjectClient.path(key.kind, in: key.namespace) : ObjectClient.path(key)
+      do {
+        let response = try await client.send(
+          current == nil ? "POST" : "PUT", path + "?fieldValidation=Strict", .object(json))
+        for warning in response.warnings { printError("Warning: \(warning)") }
+        return
+      } catch let rejection as WriteRejection
+        where rejection.code == 409 && attempt < Self.attemptsMax
+      {}
+    }
+  }
+
   /// Returns manifests for the namespaces such as `default` that the input needs. They are missing
   /// from a store that has never had a controller manager.
   private func missingSystemNamespaces(of input: [Manifest]) async throws -> [Manifest] {

@@ -79,14 +79,22 @@ enum ObjectCommand {
       let api = Result { try cluster.apiClient(bodyBytesMax: bodyBytesMax, loop: loop) }
       guard let store, (try? await api.get().send("GET", "/version", timeout: probeTimeout)) == nil
       else { return try await body(makeClient(api.get()), loop) }
-      let server = try InProcessAPIServer(
-        store: store, hasServiceAccounts: try await store.clusterRegistry().hasServiceAccounts,
-        loop: loop)
-      defer { withExtendedLifetime(server) {} }
-      var client = makeClient(try APIClient(server.context, bodyBytesMax: bodyBytesMax, loop: loop))
-      client.bypassesAPIServer = true
-      return try await body(client, loop)
+      return try await withInProcessServer(for: store, loop: loop) { api in
+        var client = makeClient(api)
+        client.bypassesAPIServer = true
+        return try await body(client, loop)
+      }
     }
+  }
+
+  static func withInProcessServer<Value: Sendable>(
+    for store: DirectObjectClient, loop: EventLoop, _ body: (APIClient) async throws -> Value
+  ) async throws -> Value {
+    let server = try InProcessAPIServer(
+      store: store, hasServiceAccounts: try await store.clusterRegistry().hasServiceAccounts,
+      loop: loop)
+    defer { withExtendedLifetime(server) {} }
+    return try await body(try APIClient(server.context, bodyBytesMax: bodyBytesMax, loop: loop))
   }
 
   /// Never looks for a store at the usual ports, where another program's etcd may listen.

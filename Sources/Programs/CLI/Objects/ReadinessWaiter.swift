@@ -19,10 +19,10 @@ struct ReadinessWaiter {
   private static let explanationsMax = 10
 
   /// Returns 0 if all objects became ready. Returns 1 as soon as one fails, or after the timeout.
-  func waitUntilReady(for manifests: [Manifest], timeout: Duration) async throws -> Int32 {
+  func waitUntilReady(for keys: [ObjectKey], timeout: Duration) async throws -> Int32 {
     let start = Machine.now()
     var seen: Set<ObjectKey> = []
-    var pending = manifests.map(\.key).filter { seen.insert($0).inserted }
+    var pending = keys.filter { seen.insert($0).inserted }
     let applied = try await readObjects(pending)
     var printed: [ObjectKey: ObjectReadiness] = [:]
     var view = applied

@@ -4,6 +4,9 @@ import CommandKit
 import EtcdAPI
 import EventLoop
 import Linux
+import Objects
+import ReconcilerKit
+import Reconcilers
 import StoreClient
 import StoreCommands
 
@@ -72,8 +75,17 @@ enum StoreSubcommands {
   private static func run(_ command: StoreCommand, _ arguments: [String]) -> Int32 {
     do {
       let loop = try EventLoop()
-      let console = CommandConsole.forCurrentProcess(loop)
-      return try loop.runBlocking { await command.run(arguments, console) }
+      var console = CommandConsole.forCurrentProcess(loop)
+      console.putObject = { (request, client, timeout) async throws(CommandFailure) in
+        try await ObjectPut(request, client: client, loop: loop).run(waitingFor: timeout)
+      }
+      console.builtInReconcilers = {
+        let all =
+          BuiltInReconcilers.controllerManagerReconcilers()
+          + BuiltInReconcilers.schedulerReconcilers()
+        return all.reduce(into: [:]) { $0[$1.name] = $1.collections.map(\.prefix.text) }
+      }
+      return try loop.runBlocking { [console] in await command.run(arguments, console) }
     } catch {
       printError("Error: \(error)")
       return 1

@@ -54,7 +54,7 @@ extension DiffRow {
     _ marker: KeyValue?, actual: KeyValue?, isDesired: Bool, isCurrent: (ReconcileRecord) -> Bool
   ) {
     guard let marker else {
-      if actual != nil { difference = "not written by the reconciler" }
+      if actual != nil { difference = Self.foreignKey }
       return
     }
     let record = ReconcileRecord(marker.value)
@@ -62,7 +62,7 @@ extension DiffRow {
     details["observed_revision"] = .number(JSONNumber(record.revision))
     details["error"] = record.error.map { .string($0) } ?? .null
     if let error = record.error, isCurrent(record) {
-      difference = "failing: " + error
+      (difference, failure) = ("failing: " + error, error)
     } else if isDesired, let actual {
       let isChanged = actual.modRevision > marker.modRevision
       difference = !isCurrent(record) ? "desired is newer" : isChanged ? "actual was changed" : ""

@@ -14,7 +14,9 @@ struct DiffRow: Hashable, Sendable {
   var actual: String?
   /// How the actual state differs from the desired state; empty if they match.
   var difference = ""
-  /// Whether the node agent or proxy that reported the actual state is no longer running.
+  /// The error of a reconciler's last run for the current desired value.
+  var failure: String?
+  /// Whether the node agent, proxy or reconciler that reported the actual state is no longer running.
   var isStale = false
   /// Additional fields that appear only in JSON output.
   var details = JSONObject()
@@ -24,6 +26,8 @@ struct DiffRow: Hashable, Sendable {
     case node
     case pod, volume, ingress, key
   }
+
+  static let foreignKey = "not written by the reconciler"
 
   /// The labels that tables show for some values of `difference`. JSON output must keep the
   /// original values.
@@ -35,6 +39,12 @@ struct DiffRow: Hashable, Sendable {
 
   private func appendingStaleNote(_ text: String) -> String {
     ([text].filter { !$0.isEmpty } + (isStale ? ["stale report"] : [])).joined(separator: ", ")
+  }
+
+  /// Whether `--wait` waits for the row. A reconciler never deletes another client's key.
+  var isPending: Bool {
+    let isForeign = difference == Self.foreignKey && desired == nil
+    return isStale || !(difference.isEmpty || difference == "removed" || isForeign)
   }
 
   /// The columns DESIRED, ACTUAL and DIFFERENCE.
