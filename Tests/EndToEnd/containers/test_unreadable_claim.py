@@ -21,7 +21,7 @@ class UnreadableClaim(lab.Case):
         key = f"/registry/persistentvolumeclaims/{self.namespace}/a"
         value = self.cluster.keelson("store", "get", key, "--print-value-only").stdout
 
-        self.cluster.keelson("store", "put", key, "{}")
+        self.cluster.keelson("store", "put", "--raw", key, "{}")
         lab.until(lambda: any(event["reason"] == "UnreadableObject" for event in self.events("a")), "the event")
         status = self.cluster.keelson("status", check=False)
         self.assertEqual(status.returncode, 1)

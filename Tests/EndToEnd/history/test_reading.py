@@ -17,7 +17,7 @@ class Reading(Case):
         self.set("writers", f"--as={alice}", c="3")
         key = f"/registry/configmaps/{self.namespace}/writers"
         stored = json.loads(self.cluster.keelson("store", "get", key, "--print-value-only").stdout)
-        self.cluster.keelson("store", "put", key, json.dumps(stored | {"data": stored["data"] | {"d": "4"}}))
+        self.cluster.keelson("store", "put", "--raw", key, json.dumps(stored | {"data": stored["data"] | {"d": "4"}}))
         self.cluster.keelson("store", "compact", self.revision())
         blamed = {each["path"]: (each["user"], each["client"]) for each in self.json("blame", "cm/writers")["items"]}
         kubectl = "kubectl/" + json.loads(self.kubectl("version", "-ojson").stdout)["clientVersion"]["gitVersion"]

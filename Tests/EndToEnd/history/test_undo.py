@@ -111,7 +111,7 @@ class Objects(Case):
 
     def test_an_object_that_a_direct_write_made_unreadable(self):
         self.create(manifest("ConfigMap", "overwritten", data={"a": "1"}))
-        self.cluster.keelson("store", "put", f"/registry/configmaps/{self.namespace}/overwritten", "junk")
+        self.cluster.keelson("store", "put", "--raw", f"/registry/configmaps/{self.namespace}/overwritten", "junk")
         self.assertIn("remove it with 'keelson delete'", self.fails("undo", "cm/overwritten", "--yes"))
         self.keelson("delete", "cm/overwritten")
         self.keelson("undo", "cm/overwritten", "--yes")

@@ -363,7 +363,8 @@ class Results(Reconcilers):
         self.assertEqual((copy.process.wait(60), (self.files / "cleaned").exists()), (0, True))
 
     def test_every_host_runs_one_batch_for_a_transaction(self):
-        copies = [self.reconcile("cat", "--batch", "--every-host", f"--host-name={name}") for name in ("h1", "h2")]
+        copies = [self.reconcile("cat", "--batch", "--every-host", f"--host-name={name}", "--lease-duration=5s")
+                  for name in ("h1", "h2")]
         self.await_actual({b"h1/all": b"{}\n", b"h2/all": b"{}\n"})
         self.desire({b"k%d" % number: b"v" for number in range(20)} | {b"binary": b"\xff"})
         expected = {f"k{number}": "v" for number in range(20)} | {"binary": {"base64": "/w=="}}
@@ -372,15 +373,104 @@ class Results(Reconcilers):
         copies[0].kill()
         self.desire({b"k0": None})
         until(lambda: b'"k0"' not in self.read()[b"h2/all"], "the second host")
-        self.assertEqual([self.diff(f"/a/{host}/") for host in ("h1", "h2")], [{"all": "desired is newer"}, {"all": ""}])
-        self.assertIn("/a/HOST/", store(self.members, "diff", "/d/", "/a/", check=False).stderr)
+        until(lambda: self.diff() == {"h1/all": "desired is newer, stale report", "h2/all": ""}, "the lease to expire")
+        self.assertEqual(self.diff("/a/h2/"), {"all": ""})
+        self.assertIn("/a/HOST/", store(self.members, "diff", "/d/", "/a/", "--watch", check=False).stderr)
         self.assertIn('--desired "/d/" --batch --every-host', self.once("cat").stderr)
+
+    def failure(self, *arguments):
+        done = store(self.members, *arguments, check=False)
+        self.assertEqual((bool(done.returncode), done.stdout), (True, ""), done.stderr)
+        return done.stderr
+
+    def test_put_and_diff_wait_until_every_host_has_applied_the_change(self):
+        script = 'v=$(cat); until [ -e "$HOST-$v" ]; do sleep 0.02; done; printf %s "$v"'
+        for host in "h1", "h2":
+            self.reconcile(script, "--every-host", f"--host-name={host}", HOST=host)
+        until(lambda: store(self.members, "reconcilers").stdout.count(" running ") == 2, "both hosts")
+        for value in "1", "2":
+            (self.files / f"h1-{value}").touch()
+            self.assertIn("was written, but the change was not applied within 300ms",
+                          self.failure("put", "--wait", "--timeout=300ms", "/d/k", value))
+            self.assertIn("not applied", self.failure("diff", "--wait", "--timeout=300ms", "/d/", "/a/"))
+            until(lambda: re.search(r"/a/h2/ +k +running for \d", store(self.members, "reconcilers").stdout), "the run")
+            (self.files / f"h2-{value}").touch()
+            store(self.members, *(["put", "/d/k", value] if value == "1" else ["diff", "/d/", "/a/"]), "--wait")
+            self.assertEqual(self.read(), {b"h1/k": value.encode(), b"h2/k": value.encode()})
+
+    def test_a_wait_fails_with_the_last_lines_of_the_error(self):
+        self.reconcile("echo 'ERROR: no such role' >&2; echo 'DETAIL: line 1' >&2; exit 3")
+        for arguments in ["put", "/d/k", "hunter2"], ["diff", "/d/", "/a/"]:
+            self.assertIn("exit status 3: ERROR: no such role | DETAIL: line 1", self.failure(*arguments, "--wait"))
+        listed = until(lambda: re.search(r'.*"failing":1.*', store(self.members, "reconcilers", "-w", "json").stdout),
+                       "the report")[0]
+        self.assertEqual(json.loads(listed)["custom"][0]["report"]["failures"][0]["key"], "k")
+        self.assertNotIn("hunter2", listed)
+
+    def test_a_wait_fails_if_no_reconciler_runs(self):
+        self.assertEqual(self.once("cat").returncode, 0)
+        waits = [subprocess.Popen([KEELSON, "store", endpoints(self.members), "put", "--wait", key, "v"],
+                                  stderr=subprocess.PIPE, text=True) for key in ("/d/k", "/other")]
+        for wait, message in zip(waits, ["the reconciler of /a/ is not running", "no reconciler watches /other"]):
+            self.assertIn(message, wait.communicate(timeout=60)[1])
+            self.assertEqual(wait.returncode, 1)
+
+    def test_diff_does_not_compare_the_values_of_a_reconciler_by_accident(self):
+        self.desire({b"k": b"v"})
+        self.once("echo done")
+        for prefixes in ("/d/", "/a"), ("/d", "/a/"):
+            self.assertIn("a reconciler maps /d/ to /a/", self.failure("diff", *prefixes))
+        for command in ["user add root:r", "user grant-role root root", "user add u:p", "role add own",
+                        "user grant-role u own", "role grant-permission own --prefix read /d/",
+                        "role grant-permission own --prefix read /a/", "auth enable"]:
+            etcdctl(self.members, *command.split())
+        self.assertIn(STATE.decode(), self.failure("--user=u:p", "diff", "/d/", "/a/"))
+        self.assertIn("values differ", store(self.members, "--user=u:p", "diff", "--values", "/d/", "/a/").stdout)
+
+    def test_the_list_of_reconcilers_skips_their_status_keys(self):
+        self.desire({b"k%d" % number: b"" for number in range(150)})
+        for actual in "abc":
+            self.assertEqual(self.once("true", prefixes=("--desired=/d/", f"--actual=/{actual}/")).returncode, 0)
+        listed = json.loads(store(self.members, "reconcilers", "-w", "json").stdout)["custom"]
+        self.assertEqual([(each["name"], each["state"]) for each in listed], [(f"/{name}/", "finished") for name in "abc"])
+
+    def test_an_emptied_store_suspends_the_reconciler(self):
+        self.desire({b"1": b"v", b"2": b"v"})
+        copy = self.reconcile("tee -a runs", "--batch", "--lease-duration=3s")
+        until(self.read, "the first run")
+        (member,) = self.members
+        member.kill()
+        shutil.rmtree(member.directory)
+        self.use(self.start([member]))
+        self.assertEqual(copy.process.wait(60), 1)
+        self.assertIn("delete the key /reconcilers/%2Fa%2F/suspended", copy.log())
+        self.assertIn("suspended, because", self.once("tee -a runs", "--batch").stderr)
+        self.assertEqual((self.files / "runs").read_text(), '{"1":"v","2":"v"}\n')
+
+    def test_deleting_the_prefix_needs_a_flag(self):
+        self.desire({b"k%d" % number: b"" for number in range(30)})
+        copy = self.reconcile("true")
+        store(self.members, "diff", "--wait", "/d/", "/a/")
+        store(self.members, "del", "--prefix", "/d/")
+        self.assertIn("refusing to delete 30 of 30 keys", self.failure("diff", "--wait", "/d/", "/a/"))
+        self.assertEqual((copy.process.wait(60), len(self.read())), (1, 30))
+        self.assertEqual((self.once("true", "--allow-mass-deletion").returncode, self.read()), (0, {}))
 
     def test_get_waits_for_a_key(self):
         self.assertIn("did not appear", store(self.members, "get", "--wait", "k", "--command-timeout=200ms", check=False).stderr)
         with subprocess.Popen([KEELSON, "store", endpoints(self.members), "get", "--wait", "k"], stdout=subprocess.PIPE) as get:
             self.client.call("Put", {"key": b"k", "value": b"v"})
             self.assertEqual(get.communicate(timeout=60)[0], b"k\nv\n")
+
+
+class FullStore(Reconcilers):
+    def test_deleting_the_desired_keys_frees_the_space_of_their_outputs(self):
+        self.use(self.serving("m1", program=(KEELSON, "store", "serve", "--quota-backend-bytes=3000000")))
+        self.desire({b"k%d" % number: b"" for number in range(12)})
+        copy = self.reconcile("head -c 500000 /dev/zero")
+        until(lambda: "database space exceeded" in copy.log(), "the alarm")
+        store(self.members, "del", "--prefix", "/d/")
+        self.await_actual({})
 
 
 class Etcd(Reconcilers):

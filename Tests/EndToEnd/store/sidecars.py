@@ -28,6 +28,7 @@ DEPLOYMENT = {
     "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}},
              "template": {"metadata": {"labels": {"app": "web"}},
                           "spec": {"containers": [{"name": "main", "image": "nginx"}]}}}}
+WEB = "/registry/deployments/default/web"
 
 
 def setUpModule():
@@ -71,7 +72,7 @@ class User:
         return self.keelson("store", *words, **options)
 
     def put(self, key, value):
-        self.store("put", key, value if isinstance(value, str) else json.dumps(value))
+        self.store("put", "--raw", key, value if isinstance(value, str) else json.dumps(value))
 
     def get(self, key):
         return self.store("get", key, "--print-value-only").stdout.removesuffix("\n")
@@ -341,13 +342,92 @@ class Sidecars(unittest.TestCase):
         self.user.keelson("delete", "deploy", "j")
         self.assertEqual(self.user.keelson("get", "deploy", "-o", "name").stdout, "deployment.apps/web\n")
 
+    def findings(self):
+        status = self.user.keelson("status", "-o", "json", check=False)
+        findings = json.loads(status.stdout)["findings"]
+        self.assertEqual(status.returncode, int(bool(findings)), findings)
+        return [f"{finding['id']}: {finding['message']}; {finding['fix']}" for finding in findings]
+
+    def await_finding(self, pattern):
+        until(lambda: any(re.search(pattern, finding) for finding in self.findings()), f"the finding {pattern}")
+
+    def start_deployment(self):
+        """Returns a function that lists the UIDs of the pods."""
+        for command in ["controller-manager"], ["scheduler"], ["agent", "--hollow", "1"]:
+            self.user.start(*command)
+        self.user.store("put", "--wait", WEB, json.dumps(DEPLOYMENT))
+        return lambda: {json.loads(pod)["metadata"]["uid"] for pod in self.user.entries("/registry/pods/").values()}
+
+    def test_a_put_under_registry_is_defaulted_and_validated(self):
+        user, pods = self.user, self.start_deployment()
+        first = pods()
+        spec = DEPLOYMENT["spec"]
+        user.store("put", "--wait", WEB, json.dumps({"spec": spec | {"replicas": 3}}))
+        self.assertEqual((len(first), len(pods()), first < pods()), (2, 3, True))
+        service = {"spec": {"ports": [{"port": 80}]}}
+        user.store("put", "/registry/services/default/web", json.dumps(service))
+        address = json.loads(user.get("/registry/services/default/web"))["spec"]["clusterIP"]
+        before = user.entries("/registry/deployments/") | user.entries("/registry/services/")
+        for key, value, message in [
+            ("deployments/default/new", {"spec": spec | {"selector": {"matchLabels": {"a": "b"}}}}, "does not match"),
+            ("deployments/default/web", {"spec": spec | {"replica": 1}}, "replica"),
+            ("deployments/missing/web", {"spec": spec}, 'namespaces "missing" not found'),
+            ("deployments/default/other", DEPLOYMENT, 'metadata.name must be "other"'),
+            ("deployments/default/web", "kind: Deployment", "keelson apply"),
+            ("services/default/web", DEPLOYMENT, "does not match the key"),
+            ("services/default/new", {"spec": service["spec"] | {"clusterIP": address}}, "already allocated"),
+            ("unknown", {}, "does not name a Kubernetes object"),
+        ]:
+            text = value if isinstance(value, str) else json.dumps(value)
+            refused = user.store("put", f"/registry/{key}", text, check=False)
+            self.assertEqual((bool(refused.returncode), refused.stdout), (True, ""), key)
+            self.assertIn(message, refused.stderr)
+        self.assertEqual(user.entries("/registry/deployments/") | user.entries("/registry/services/"), before)
+        job = {"spec": {"template": {"spec": spec["template"]["spec"] | {"restartPolicy": "Never"}}}}
+        user.store("put", "/registry/jobs/default/once", json.dumps(job))
+        until(lambda: user.entries("/registry/pods/default/once-"), "the Job's pod")
+
+    def test_a_damaged_object_keeps_its_pods_and_is_reported_until_it_is_repaired(self):
+        user, pods = self.user, self.start_deployment()
+        running, stored = pods(), user.get(WEB)
+        manifest = json.dumps(DEPLOYMENT | {"metadata": {"name": "web"}})
+        for damaged, cause, repair in [
+            (DEPLOYMENT | {"metadata": {"name": "web", "namespace": "default"}}, "metadata.uid", ("apply", "-f", "-")),
+            ("kind: Deployment", "invalid JSON", ("store", "put", WEB, stored)),
+        ]:
+            user.put(WEB, damaged)
+            self.await_finding(f"{WEB} is ignored: {cause}")
+            why = user.keelson("why", "deploy/web", check=False)
+            self.assertRegex(why.stdout + why.stderr, f"is ignored because .*metadata.uid|cannot read .*{WEB}")
+            user.keelson("why", "pod/" + min(user.entries("/registry/pods/")).rsplit("/", 1)[1])
+            user.keelson(*repair, input=manifest)
+            until(lambda: not self.findings(), "a healthy status")
+            self.assertEqual(pods(), running)
+
+    def test_status_reports_a_custom_reconciler_that_fails_or_is_dead(self):
+        user = self.user
+        user.start("controller-manager", "--only", "deployment")
+        reconciler = user.start("reconcile", "--desired=/d/", "--actual=/a/", "--lease-duration=3s", "--",
+                                "sh", "-c", "grep good || { echo no good >&2; exit 1; }")
+        user.store("put", "--wait", "/d/k", "good")
+        self.assertEqual(self.findings(), [])
+        user.put("/d/k", "bad")
+        self.await_finding('ReconcilerFailing: the reconciler of /a/ fails on 1 key .*"k": exit status 1: no good')
+        until(lambda: re.search(r"^deployment +controller-manager-\d+ +/registry/", user.store("reconcilers").stdout,
+                                re.MULTILINE), "the built-in reconciler")
+        reconciler.kill()
+        self.await_finding("ReconcilerDown: the reconciler of /a/ is not running")
+        user.run("sh", "-c", re.search(r"run '(keelson store del .*)'$", self.findings()[0])[1])
+        self.assertEqual(self.findings(), [])
+
     def test_binary_records_are_decoded_only_for_people(self):
         user = self.user
         user.start("controller-manager", "--only", "network")
         watch = user.start("store", "watch", "/network/", "--prefix", "--rev=1", "--pretty")
         user.put("/registry/services/default/web", {
             "metadata": {"name": "web", "namespace": "default", "uid": "s"},
-            "spec": {"clusterIP": "10.96.0.7", "ports": [{"name": "http", "port": 80, "nodePort": 30080}]}})
+            "spec": {"type": "NodePort", "clusterIP": "10.96.0.7",
+                     "ports": [{"name": "http", "port": 80, "nodePort": 30080}]}})
         key = "/network/services/default/web"
         stored = until(lambda: user.entries(key), "the record")[key]
         self.assertEqual(user.store("get", key, text=False).stdout, key.encode() + b"\n" + stored + b"\n")

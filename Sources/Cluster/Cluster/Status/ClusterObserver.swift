@@ -80,7 +80,7 @@ struct ClusterObserver: Sendable {
     }
     snapshot.usesCNIPlugins = plan.nodeSettings.usesCNIPlugins
     snapshot.startCommand = plan.startCommand
-    snapshot.failedSidecars = status.sidecars.failed
+    (snapshot.failedSidecars, snapshot.reconcilers) = (status.sidecars.failed, stored.reconcilers)
     return (status, ClusterHealth(snapshot))
   }
 

@@ -145,7 +145,7 @@ struct ClusterStatus: Sendable {
       ObservedProcess.row("supervise", supervisor, isSupervisorHung ? "not responding" : nil))
     table += rows(of: .hostAgent)
     table += rows(of: .member, .apiServer, .controllerManager, .scheduler, .nodeAgent, .addOn)
-    table += sidecars.rows + rows(of: .proxy, .dns)
+    table += sidecars.rows + SidecarStatus.replicaRows(stored) + rows(of: .proxy, .dns)
     let footer = plan.activeNetwork(in: directory).map {
       "\n  Network: \($0.summary), overlay \(plan.network.overlay.rawValue)\n"
     }

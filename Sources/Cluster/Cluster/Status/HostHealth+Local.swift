@@ -37,11 +37,12 @@ extension HostHealth {
       $0.health(
         restarts: status.supervisor == nil ? 0 : CrashCount(of: $0.name, in: directory).value)
     }
-    let reporters = status.processes.filter { $0.kind != .member }.map { ($0.name, $0.process) }
-    for case (let name, let process?) in [(ProcessTable.supervisorName, status.supervisor)]
-      + reporters
-    {
-      problems += ProcessProblemsFile.read(pid: process.pid).map { ComponentProblem($0, of: name) }
+    let reporters: [(name: String, pid: Int32?)] =
+      [(ProcessTable.supervisorName, status.supervisor?.pid)]
+      + status.sidecars.processIDs.map { ($0, $1) }
+      + status.processes.filter { $0.kind != .member }.map { ($0.name, $0.process?.pid) }
+    for case (let name, let pid?) in reporters {
+      problems += ProcessProblemsFile.read(pid: pid).map { ComponentProblem($0, of: name) }
     }
     (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
     nodes = plan.nodes.compactMap { status.stored.nodes[$0]?.health }

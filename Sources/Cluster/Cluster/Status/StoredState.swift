@@ -4,18 +4,20 @@ import ClusterCore
 import CommandKit
 import EtcdAPI
 import JSON
+import KeelsonReconcilerCore
 import Linux
 import NodeAgentCore
 import Objects
 import ReconcilerKit
 import StoreClient
+import StoreCommands
 
 /// What the health checks read from the store. A field is empty if it could not be read.
 struct StoredState: Sendable {
   private(set) var records: ClusterRecords?
   private(set) var elections: LeaderElections?
-  /// The status rows of leader election candidates. Nil unless only the store runs.
-  private(set) var electionRows: [[String]]?
+  /// The candidates of the built-in sidecars, on any host. Nil unless only the store runs.
+  private(set) var sidecarElections: LeaderElections?
   private(set) var nodes: [String: StoredNode] = [:]
 
   // These fields are read only for the health of the whole cluster.
@@ -23,6 +25,8 @@ struct StoredState: Sendable {
   private(set) var backups: [HostBackupStatus]?
   private(set) var objects: ClusterView?
   private(set) var addOns: [AddOnRecord] = []
+  /// Nil if the read has failed.
+  private(set) var reconcilers: [ReconcilerState]? = []
 
   init(_ access: StoreClientFactory, includesCluster: Bool) async throws {
     guard let (store, records) = await access.firstServingMember() else { return }
@@ -44,7 +48,7 @@ struct StoredState: Sendable {
       try await client.range(RangeRequest(prefix: $0.prefix)).kvs
     }
     elections = await candidates
-    if plan.isStoreOnly { electionRows = try? await SidecarStatus.electionRows(client) }
+    if plan.isStoreOnly { sidecarElections = try? await LeaderElections.read(client) }
   }
 
   private mutating func readCluster(_ store: HostStore, _ access: StoreClientFactory) async throws {
@@ -56,6 +60,7 @@ struct StoredState: Sendable {
       let range = try? await client.range(RangeRequest(prefix: Bytes(HostBackupStatus.keyPrefix)))
       backups = range?.kvs.compactMap { HostBackupStatus(try? JSONValue(parsing: $0.value)) }
     }
+    if plan.roles.isServer { reconcilers = try? await client.reconcilers() }
     if plan.roles.contains(.controlPlane) {
       addOns = (try? await store.addOnRecords()) ?? []
       objects = try? await store.objects.readView(

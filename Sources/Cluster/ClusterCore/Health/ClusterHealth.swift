@@ -43,6 +43,7 @@ public struct ClusterHealth: Sendable {
     checkAPIAddress()
     checkBackups()
     checkSidecars()
+    checkReconcilers()
     checkAddOns()
     checkReportedProblems()
     checkData()
@@ -91,19 +92,6 @@ public struct ClusterHealth: Sendable {
   ) {
     allFindings.append(
       HealthFinding(id, severity: severity, host: host, subject: subject, message, fix: fix))
-  }
-
-  private mutating func checkSidecars() {
-    for sidecar in snapshot.failedSidecars {
-      add(
-        sidecar.finding, subject: sidecar.name,
-        "the sidecar \(sidecar.name) is \(sidecar.state.rawValue)",
-        fix: sidecar.state == .unknown
-          ? "its keys in the store could not be read; run 'keelson status' again"
-          : (sidecar.state == .notResponding ? "stop it, then " : "")
-            + "run 'keelson \(sidecar.command)', or remove all sidecars with "
-            + (isSingleHost ? "'keelson store down'" : "'keelson down' and 'keelson up'"))
-    }
   }
 
   // MARK: - The store

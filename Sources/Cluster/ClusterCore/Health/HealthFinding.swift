@@ -77,6 +77,8 @@ public struct HealthFinding: Hashable, Sendable {
     case componentDegraded = "ComponentDegraded"
     case singleCAHolder = "SingleCAHolder"
     case volumeFull = "VolumeFull"
+    case reconcilerDown = "ReconcilerDown"
+    case reconcilerFailing = "ReconcilerFailing"
     case componentProblem = "ComponentProblem"
     case unreadableKeys = "UnreadableKeys"
     case historyFailing = "HistoryFailing"

@@ -1,5 +1,6 @@
 public import AddOnBundles
 public import Base
+public import KeelsonReconcilerCore
 public import ReconcilerKit
 
 /// The state of a cluster as observed from one host. `ClusterHealth` evaluates it.
@@ -16,6 +17,8 @@ public struct HealthSnapshot: Sendable {
   public var startCommand = "keelson up"
   /// The components that run as separate processes next to `keelson store up`, and exited or hang.
   public var failedSidecars: [Sidecar] = []
+  /// The custom reconcilers, or nil if reading them has failed in a store that serves other reads.
+  public var reconcilers: [ReconcilerState]? = []
 
   /// The PersistentVolumes, Nodes and add-on Deployments, or nil if they could not be read.
   public var objects: ClusterView?

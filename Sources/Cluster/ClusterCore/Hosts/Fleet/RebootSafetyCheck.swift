@@ -11,7 +11,7 @@ struct RebootSafetyCheck: Sendable {
     .rehearsalFailed, .servedCertificateInvalid, .servedCertificateExpiring,
     .certificateOrderFailed, .notificationsFailing, .volumeFull, .componentProblem, .versionsDiffer,
     .backendUnreachable, .claimWithoutHost, .claimWithoutData, .dataWithoutClaim,
-    .componentDegraded, .singleCAHolder,
+    .componentDegraded, .singleCAHolder, .reconcilerDown, .reconcilerFailing,
   ]
 
   /// The reason why the cluster is degraded, or nil if it is not.
