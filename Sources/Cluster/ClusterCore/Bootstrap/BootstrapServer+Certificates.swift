@@ -92,7 +92,11 @@ extension BootstrapServer {
       // After a restore, the store may lack the record of a node. The node then supplies it.
       let lost = Host(body["host"]).flatMap { $0.roles == .node && !list.contains($0) ? $0 : nil }
       let record = try identity.host(in: lost.map { HostList([$0]) } ?? list)
-      let check = lost == nil ? requireNode(of: record) : try registerAgain(record, plan)
+      // A node that has never reported to this store has no Node yet. That is the case if it could
+      // not save the response to its last request.
+      let hasConnected = host.records.reports[record.uid] != nil
+      let check =
+        lost == nil ? .when(hasConnected, requireNode(of: record)) : try registerAgain(record, plan)
       return [check, try issue(to: record, plan, list, host.records.authorities)]
     } orElse: { error in
       HostStep.keys(.readCAs).then { host in

@@ -46,7 +46,9 @@ public enum HostAgentJobs {
       HostJob(
         "record that the cluster is serving",
         .withPlan { plan, _ in RestoreNotice.recordServing(plan) }),
-      HostJob("check whether the monitor needs a standby", .withPlan(runStandbyMonitor)),
+      HostJob(
+        "check whether the monitor needs a standby",
+        HostStep.withPlan(runStandbyMonitor).recovering(checkCertificates)),
       HostJob(HostRetirement.jobName, .decide(HostRetirement.receiveData)).with {
         ($0.triggers, $0.isReported, $0.reportDelay) = ([.records], true, .seconds(10))
       },
@@ -78,10 +80,13 @@ public enum HostAgentJobs {
       && host.records.revision > 0
     return HostStep.withStore(of: plan, isCurrent ? watch : list).check {
       ($0.memory.watchedEndpoints, $0.delay) = (plan.endpoints, .zero)
-    }.recovering {
-      // A command may have renewed the certificates while the clock was wrong.
-      [.when($0 is StoreError, .trigger(.authorities)), .fail($0)]
-    }
+    }.recovering(checkCertificates)
+  }
+
+  /// Rethrows an error. A command may have renewed the certificates while the clock was wrong,
+  /// which only a new connection to the store shows.
+  @Sendable private static func checkCertificates(after error: any Error) -> HostStep {
+    [.when(error is StoreError, .trigger(.authorities)), .fail(error)]
   }
 
   private static func applyRecords(_ plan: ClusterPlan, _ host: inout HostState) throws -> HostStep
