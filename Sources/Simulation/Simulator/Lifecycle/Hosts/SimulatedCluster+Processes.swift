@@ -127,7 +127,9 @@ extension SimulatedCluster {
       let successor = Bytes("\(hosts[host].disk.build)")
       guard hosts[host].disk.files[directory.successorFile] != successor else { return }
       try willWrite(on: host)
-      let running = name(of: process).flatMap { hosts[host].processes[$0]?.build }
+      guard let running = name(of: process).flatMap({ hosts[host].processes[$0]?.build }) else {
+        throw CommandError("cannot read \(process.program): the process has exited")
+      }
       hosts[host].disk.previousBuild = running
       hosts[host].disk.set(directory.previousTableFile, to: table.encoded)
       hosts[host].disk.set(directory.successorFile, to: successor)
@@ -173,7 +175,7 @@ extension SimulatedCluster {
     let (machine, row) = (hosts[host], hosts[host].disk.table[name])
     if let running = machine.processes[name]?.build,
       let next = row.map({ build(of: $0.arguments[0], on: host) }), machine.isSupervised,
-      running != next, machine.locks[.replacement] != nil, machine.locks[.command] != nil
+      running != next, let upgrade = machine.locks[.command], machine.locks[.replacement] == upgrade
     {
       checkInvariant(
         running > next
@@ -195,7 +197,7 @@ extension SimulatedCluster {
   mutating func killProcess(_ name: String, on host: Int) {
     hosts[host].processes[name] = nil
     if name == HostMembership.hostAgentName {
-      (hosts[host].agent, hosts[host].agentWake) = (nil, nil)
+      (hosts[host].agent, hosts[host].agentWake, hosts[host].problems) = (nil, nil, [:])
     }
     changes += 1
   }
