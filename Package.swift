@@ -104,8 +104,8 @@ let table = [
   Row(
     "KeelsonReconciler", "Store", .shell,
     [
-      "Base", "Linux", "EventLoop", "Transport", "EtcdAPI", "StoreClient", "StoreCommands",
-      "KeelsonStore", "KeelsonReconcilerCore",
+      "Base", "Linux", "EventLoop", "Transport", "StoreClient", "StoreCommands", "KeelsonStore",
+      "KeelsonReconcilerCore",
     ]),
 
   Row(

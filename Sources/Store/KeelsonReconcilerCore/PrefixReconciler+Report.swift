@@ -30,7 +30,15 @@ extension PrefixReconciler {
     current.pendingKeys =
       queue.depth + jobs.values.count { !$0.isRetry } + (batch.due == nil ? 0 : 1)
     current.failingKeys = failingKeys.count
-    current.skippedKeys = skippedKeys.count + foreignKeys.count { desiredEntry($0) != nil }
+    let skipped =
+      skippedKeys.map { ($0, "its name is invalid") }
+      + foreignKeys.filter { desiredEntry($0) != nil }.map {
+        ($0, "another client wrote its actual key; delete that, or pass --adopt")
+      }
+    current.skippedKeys = skipped.count
+    current.skips = skipped.sorted { $0.0 < $1.0 }.prefix(ReconcilerReport.listedKeysMax).map {
+      .init(key: $0.prefix(200).text, reason: $1)
+    }
     current.failures = failingKeys.sorted { $0.key < $1.key }
       .prefix(ReconcilerReport.listedKeysMax)
       .map { .init(key: $0.key.text, error: $0.value.error, attempts: $0.value.attempts) }

@@ -4,14 +4,16 @@ import Informers
 
 /// Stops a reconciler before it acts on desired keys that were probably lost by accident.
 ///
-/// Both safeguards outlast the process, so that a service manager does not bypass them by restarting
-/// it: the pending deletions follow from the keys, and a suspension is a key of its own.
+/// Both safeguards outlast the process, so that a service manager does not bypass them with a
+/// restart: the pending deletions follow from the keys, and a suspension is a key of its own.
 extension PrefixReconciler {
   struct SafeguardState {
     /// The highest revision that the store has reported.
     var highestRevision: Int64 = 0
-    /// Whether a later response had a lower revision.
-    var hasSeenRollback = false
+    /// The ID of the store's cluster. A restore changes it.
+    var clusterID: UInt64?
+    /// Why the store is known to have lost changes, if it has.
+    var rollback: Bytes?
     /// The create revision of the `binding` key, once this process has seen that key.
     var bindingRevision: Int64?
     /// The keys that this reconciler owns and that are no longer desired.
@@ -28,12 +30,16 @@ extension PrefixReconciler {
       case .txn(let response): response.header
       case .leaseGrant, .leaseKeepAlive, .leaseRevoke, .rejected, .unknown: nil
       }
-    guard isRunning, let revision = header?.revision else { return }
-    safeguards.highestRevision = max(safeguards.highestRevision, revision)
-    guard revision < known, !safeguards.hasSeenRollback else { return }
-    safeguards.hasSeenRollback = true
+    guard isRunning, safeguards.rollback == nil, let header else { return }
+    safeguards.highestRevision = max(safeguards.highestRevision, header.revision)
+    if header.revision < known { safeguards.rollback = "the store went back to an older revision" }
+    if exchange(&safeguards.clusterID, with: header.clusterID) ?? header.clusterID
+      != header.clusterID
+    {
+      safeguards.rollback = "the store was restored or replaced"
+    }
     // The next campaign records the suspension.
-    withdrawCandidacy(because: "the store's revision went back from \(known) to \(revision)")
+    if let reason = safeguards.rollback { withdrawCandidacy(because: reason.text) }
   }
 
   /// The part of a campaign that creates or reads the `binding` key, or suspends the reconciler if
@@ -49,9 +55,7 @@ extension PrefixReconciler {
     var statusKeys = RangeRequest(prefix: keys.markers)
     statusKeys.countOnly = true
     let read = [RangeRequest(key: keys.binding), statusKeys].map { RequestOp(request: .range($0)) }
-    if safeguards.hasSeenRollback {
-      return TxnRequest(success: put(keys.suspension, "the store went back to an older revision"))
-    }
+    if let reason = safeguards.rollback { return TxnRequest(success: put(keys.suspension, reason)) }
     guard let revision = safeguards.bindingRevision else {
       return TxnRequest(
         compare: isCreated(at: 0), success: put(keys.binding, keys.bindingValue), failure: read)

@@ -22,7 +22,7 @@ public struct ReconcileRecord: Equatable, Sendable {
     let end = marker.firstOffset { $0 == UInt8(ascii: "\n") }
     guard let fields = try? JSONValue(parsing: marker.prefix(end ?? marker.count)) else { return }
     revision = fields["revision"]?.int64 ?? 0
-    batchKeys = fields["keys"]?.int64.map { Int($0) }
+    batchKeys = fields["keys"]?.int64.map { max(0, Int($0)) }
     error = fields["error"]?.string
     errorRevision = fields["errorRevision"]?.int64 ?? 0
     value = end.map { marker.dropFirst($0 + 1) }

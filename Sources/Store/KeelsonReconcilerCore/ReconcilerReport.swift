@@ -1,13 +1,18 @@
 public import Base
 import JSON
 
-/// What the leader of a reconciler publishes about its work. It contains no desired value.
+/// The progress and failures that a leader publishes. It contains no desired value.
 public struct ReconcilerReport: Equatable, Sendable {
   public struct FailingKey: Equatable, Sendable {
     public let key: String
     public let error: String
     /// The failed runs of the current value under the current leader.
     public let attempts: Int
+  }
+
+  public struct SkippedKey: Equatable, Sendable {
+    public let key: String
+    public let reason: String
   }
 
   public struct RunningKey: Equatable, Sendable {
@@ -20,8 +25,9 @@ public struct ReconcilerReport: Equatable, Sendable {
   public var failingKeys = 0
   /// The number of desired keys with an invalid name, or with another client's actual key.
   public var skippedKeys = 0
-  /// The first failing keys, in key order.
+  /// The first failing and skipped keys, in key order.
   public var failures: [FailingKey] = []
+  public var skips: [SkippedKey] = []
   /// The first keys whose run has lasted for at least a second, in key order.
   public var slowRuns: [RunningKey] = []
   /// Whether the reconciler has made its single pass, so that no process is expected.
@@ -29,7 +35,7 @@ public struct ReconcilerReport: Equatable, Sendable {
   /// Why the reconciler has refused to continue.
   public var stopReason: String?
 
-  /// The maximum length of `failures` and of `slowRuns`.
+  /// The maximum length of each list of keys.
   static let listedKeysMax = 10
 
   init() {}
@@ -45,6 +51,9 @@ public struct ReconcilerReport: Equatable, Sendable {
       FailingKey(
         key: $0["key"]?.string ?? "", error: $0["error"]?.string ?? "",
         attempts: count($0["attempts"]))
+    }
+    skips = (fields["skips"]?.array ?? []).prefix(Self.listedKeysMax).map {
+      SkippedKey(key: $0["key"]?.string ?? "", reason: $0["reason"]?.string ?? "")
     }
     slowRuns = (fields["slowRuns"]?.array ?? []).prefix(Self.listedKeysMax).map {
       RunningKey(
@@ -64,6 +73,7 @@ public struct ReconcilerReport: Equatable, Sendable {
       failures.map {
         ["key": .string($0.key), "error": .string($0.error), "attempts": number($0.attempts)]
       })
+    fields["skips"] = .array(skips.map { ["key": .string($0.key), "reason": .string($0.reason)] })
     fields["slowRuns"] = .array(
       slowRuns.map {
         ["key": .string($0.key), "since": .number(JSONNumber($0.since.milliseconds))]

@@ -41,13 +41,14 @@ public struct ReconcilerState: Equatable, Sendable {
   /// Describes the keys that fail or are skipped, or is nil if there are none.
   public var failureSummary: String? {
     guard let report else { return nil }
-    func keys(_ count: Int) -> String { count == 1 ? "1 key" : "\(count) keys" }
-    let example = report.failures.first.map {
-      " (\(GoStringFormatting.quoted($0.key)): \($0.error))"
+    func describe(_ verb: String, _ count: Int, _ example: (key: String, text: String)?) -> String?
+    {
+      let details = example.map { " (\(GoStringFormatting.quoted($0.key)): \($0.text))" } ?? ""
+      return count == 0 ? nil : "\(verb) \(count) \(count == 1 ? "key" : "keys")" + details
     }
     let parts = [
-      report.failingKeys > 0 ? "fails on \(keys(report.failingKeys))\(example ?? "")" : nil,
-      report.skippedKeys > 0 ? "skips \(keys(report.skippedKeys))" : nil,
+      describe("fails on", report.failingKeys, report.failures.first.map { ($0.key, $0.error) }),
+      describe("skips", report.skippedKeys, report.skips.first.map { ($0.key, $0.reason) }),
     ].compactMap(\.self)
     return parts.isEmpty ? nil : parts.joined(separator: ", and ")
   }

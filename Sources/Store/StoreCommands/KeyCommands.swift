@@ -62,7 +62,7 @@ extension StoreCommand {
     }
     if let timeout {
       try await session.awaitReconcilers(
-        of: request.key, at: response.header?.revision ?? 0, timeout: timeout)
+        of: request, at: response.header?.revision ?? 0, timeout: timeout)
     }
     try session.show(response, using: session.printer.render)
   }

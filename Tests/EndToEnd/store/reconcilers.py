@@ -407,6 +407,17 @@ class Results(Reconcilers):
         self.assertEqual(json.loads(listed)["custom"][0]["report"]["failures"][0]["key"], "k")
         self.assertNotIn("hunter2", listed)
 
+    def test_a_wait_fails_if_the_value_is_replaced_or_skipped(self):
+        self.reconcile('[ "$(cat)" = good ] || { touch "$RECONCILE_KEY"; sleep 600; }', "--cancel-superseded")
+        for key, value in (b"changed", b"good"), (b"deleted", None):
+            with subprocess.Popen([KEELSON, "store", endpoints(self.members), "put", "--wait", b"/d/" + key, "bad"],
+                                  stderr=subprocess.PIPE, text=True) as wait:
+                until((self.files / key.decode()).exists, "the run")
+                self.desire({key: value})
+                self.assertIn("another client changed or deleted it", wait.communicate(timeout=60)[1])
+        store(self.members, "put", "/a/foreign", "v")
+        until(lambda: "pass --adopt" in self.failure("put", "--wait", "--timeout=1s", "/d/foreign", "good"), "the cause")
+
     def test_a_wait_fails_if_no_reconciler_runs(self):
         self.assertEqual(self.once("cat").returncode, 0)
         waits = [subprocess.Popen([KEELSON, "store", endpoints(self.members), "put", "--wait", key, "v"],
@@ -435,12 +446,21 @@ class Results(Reconcilers):
         self.assertEqual([(each["name"], each["state"]) for each in listed], [(f"/{name}/", "finished") for name in "abc"])
 
     def test_an_emptied_store_suspends_the_reconciler(self):
+        self.check_suspension(lambda member: None)
+
+    def test_a_restored_store_suspends_the_reconciler(self):
+        self.check_suspension(lambda member: run(
+            KEELSON, "store", "snapshot", "restore", f"{self.folder}/snapshot", *member.identity([member])))
+
+    def check_suspension(self, fill):
         self.desire({b"1": b"v", b"2": b"v"})
         copy = self.reconcile("tee -a runs", "--batch", "--lease-duration=3s")
         until(self.read, "the first run")
+        store(self.members, "snapshot", "save", f"{self.folder}/snapshot")
         (member,) = self.members
         member.kill()
         shutil.rmtree(member.directory)
+        fill(member)
         self.use(self.start([member]))
         self.assertEqual(copy.process.wait(60), 1)
         self.assertIn("delete the key /reconcilers/%2Fa%2F/suspended", copy.log())
@@ -519,6 +539,7 @@ class Certificates(Reconcilers):
         self.keelson(cluster, "store", "down")
         self.keelson(cluster, "store", "up")
         self.launch(KEELSON, "reconcile", *PREFIXES, "--", "cat", KEELSON_DIR=limited)
+        self.keelson(cluster, "reconcile", "--once", "--desired=/d/", "--actual=/c/", "--", "cat")
         self.keelson(cluster, "store", "put", "/d/k", "v")
         until(lambda: self.keelson(limited, "store", "get", "/a/k").stdout == "/a/k\nv\n", "the actual value")
         for arguments in [("put", "/d/k", "w"), ("put", "/elsewhere", "w"), ("put", "/election/scheduler/1", "w"),
@@ -530,6 +551,7 @@ class Certificates(Reconcilers):
         self.assertIn("permission denied to write", denied.stderr)
         for arguments, message in [(("files", *other, "--out", limited), "exists with different permissions"),
                                    (("inner", "--desired=/d/", "--actual=/a/b/", "--out", limited), "overlaps the key prefix /a/"),
+                                   (("inner", "--desired=/d/", "--actual=/c/d/", "--out", limited), "overlaps the key prefix /c/"),
                                    (("other", *other, "--out", cluster), "client.json, which belongs to another client")]:
             self.assertIn(message, self.keelson(cluster, "certs", "issue", *arguments, check=False).stderr)
 

@@ -6,6 +6,7 @@ import JSON
 import KeelsonReconcilerCore
 import Linux
 import Objects
+import StoreCommands
 
 extension Command {
   static let certsIssue = Command(
@@ -35,6 +36,8 @@ extension Command {
         "cannot issue the certificate: this host does not have the CA's private key",
         advice: "run this command on a control plane host")
     }
+    try await requireNoOverlap(
+      of: keys, StoreClientFactory(plan: plan, directory: directory, loop: loop))
     let role = DefaultCertificateRoles.reconcilerPrefix + name
     let pair = try authorities.signer.issue(
       LeafCertificateSpec.storeClientSpec(role, role: role)
@@ -50,6 +53,24 @@ extension Command {
     printOutput(
       "To use the certificate, run the reconciler with KEELSON_DIR set to \(output.path).")
     return 0
+  }
+
+  /// A reconciler with its own certificate cannot read the state of the others.
+  private static func requireNoOverlap(of keys: ReconcilerPrefixes, _ access: StoreClientFactory)
+    async throws
+  {
+    let others = try await access.withStore { try await $0.client.reconcilers() }.map {
+      Bytes($0.name)
+    }
+    let actual = keys.actual
+    guard
+      let other = others.first(where: {
+        $0 != actual && ($0.hasPrefix(actual) || actual.hasPrefix($0))
+      })
+    else { return }
+    throw CommandError(
+      "--actual \(actual.text) overlaps the key prefix \(other.text), which another reconciler writes to",
+      advice: "choose another prefix; 'keelson store reconcilers' lists those in use")
   }
 
   private static func reconciler(describedBy values: FlagValues) throws -> (

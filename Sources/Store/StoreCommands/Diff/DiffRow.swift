@@ -16,7 +16,7 @@ struct DiffRow: Hashable, Sendable {
   var difference = ""
   /// The error of a reconciler's last run for the current desired value.
   var failure: String?
-  /// Whether the node agent, proxy or reconciler that reported the actual state is no longer running.
+  /// Whether the node agent, proxy or reconciler that reported the actual state has stopped.
   var isStale = false
   /// Additional fields that appear only in JSON output.
   var details = JSONObject()

@@ -130,7 +130,7 @@ struct DiffSession {
         event.kv.map { ($0.key, event.type == .delete ? nil : $0) }
       }
       if watches.count > 1 {
-        // In batch mode, input keys are not read again, because they have no individual output keys.
+        // In batch mode, input keys are not read again, because they share one output key.
         let isInput = { [target = state.target] (key: Bytes) in
           target.isBatch && key.hasPrefix(target.prefixes[0])
         }

@@ -35,13 +35,25 @@ struct ReconcilerWait: Sendable {
   func run(_ wait: @escaping @Sendable (ReconcilerPrefixes) async throws(CommandFailure) -> Void)
     async throws(CommandFailure)
   {
-    try await withTimeout(timeout, "the change was not applied") {
-      () async throws(CommandFailure) in
+    let work: CommandTask = { () async throws(CommandFailure) in
       for reconciler in try await awaitRegistration() {
         try await race(
           { () async throws(CommandFailure) in try await wait(reconciler) },
           { () async throws(CommandFailure) in try await failWhenStopped(reconciler) })
       }
+    }
+    guard timeout > .zero else { return try await work() }
+    try await race(work) { () async throws(CommandFailure) in
+      try await pause(for: timeout)
+      let states = try await read()
+      let causes = states.compactMap { state in
+        (state.phase == .running ? state.failureSummary : "is not running").map {
+          "; the reconciler of \(state.actual) \($0)"
+        }
+      }
+      let problem = "the change was not applied within \(timeout.goText)" + causes.joined()
+      throw CommandFailure(
+        .error, states.isEmpty ? missing : Bytes(problem).printable, hint: Self.hint)
     }
   }
 
@@ -69,11 +81,11 @@ struct ReconcilerWait: Sendable {
     }
   }
 
-  /// Waits until the reconciler has run for the key at this revision or a later one.
+  /// Waits until the reconciler has run for a value that was put at `revision`.
   static func awaitResult(
-    of key: Bytes, at revision: Int64, by keys: ReconcilerPrefixes, on client: StoreClient
+    of put: PutRequest, at revision: Int64, by keys: ReconcilerPrefixes, on client: StoreClient
   ) async throws(CommandFailure) {
-    let name = key.dropFirst(keys.desired.count)
+    let name = put.key.dropFirst(keys.desired.count)
     let reconciler = "the reconciler of \(keys.actual.printable)"
     guard ReconcilerPrefixes.isSupportedKey(name) else {
       throw CommandFailure(.error, "\(reconciler) skips this key, because its name is invalid")
@@ -81,36 +93,45 @@ struct ReconcilerWait: Sendable {
     let statusKey = Bytes(joining: [
       keys.markers, keys.isBatch ? ReconcilerPrefixes.batchKey : name,
     ])
-    let record = try await client.awaitRange(RangeRequest(key: statusKey)) { response in
-      let record = ReconcileRecord(response.kvs.first?.value ?? Bytes())
-      return max(record.revision, record.errorRevision) >= revision ? record : nil
+    // The reconciler may never see a value that another client replaces.
+    let replaced = CommandFailure(
+      .error, "another client changed or deleted it before it was applied")
+    @Sendable func isReplaced(_ response: RangeResponse) -> Bool {
+      response.kvs.first.map { !put.ignoreValue && $0.value != put.value } ?? true
     }
-    if record.revision < revision, let error = record.error {
+    try await race { () async throws(CommandFailure) in
+      let record = try await client.awaitRange(RangeRequest(key: statusKey)) { response in
+        let record = ReconcileRecord(response.kvs.first?.value ?? Bytes())
+        return max(record.revision, record.errorRevision) >= revision ? record : nil
+      }
+      let input = RangeRequest(key: put.key, revision: max(record.revision, record.errorRevision))
+      if input.revision > revision, try await client.awaitRange(input, isReplaced) {
+        throw replaced
+      }
+      guard record.revision < revision, let error = record.error else { return }
       throw CommandFailure(
         .error, "\(reconciler) has failed: \(Bytes(error).printable)", hint: hint)
+    } _: { () async throws(CommandFailure) in
+      throw try await client.awaitRange(RangeRequest(key: put.key)) {
+        isReplaced($0) ? replaced : nil
+      }
     }
   }
 }
 
 extension CommandSession {
   /// Waits until the reconcilers that watch a key have applied this revision, for `put --wait`.
-  func awaitReconcilers(of key: Bytes, at revision: Int64, timeout: Duration)
+  func awaitReconcilers(of put: PutRequest, at revision: Int64, timeout: Duration)
     async throws(CommandFailure)
   {
-    let client = try makeClient()
+    let (client, key) = (try makeClient(), put.key)
     let wait = ReconcilerWait(timeout: timeout, missing: "no reconciler watches \(key.printable)") {
       () async throws(CommandFailure) in
-      do throws(StoreError) {
-        return try await client.reconcilers().filter {
-          $0.keys.map { key.hasPrefix($0.desired) } == true
-        }
-      } catch {
-        throw CommandFailure(error, readingStateUnder: ReconcilerPrefixes.root)
-      }
+      try await client.allReconcilers().filter { $0.keys.map { key.hasPrefix($0.desired) } == true }
     }
     do {
       try await wait.run { (keys) async throws(CommandFailure) in
-        try await ReconcilerWait.awaitResult(of: key, at: revision, by: keys, on: client)
+        try await ReconcilerWait.awaitResult(of: put, at: revision, by: keys, on: client)
       }
     } catch {
       throw CommandFailure(.error, "the key was written, but " + error.message, hint: error.hint)
@@ -123,5 +144,13 @@ extension CommandFailure {
   init(_ error: StoreError, readingStateUnder prefix: Bytes, hint: String? = nil) {
     let denial = "permission denied to read the state of reconcilers under \(prefix.printable)"
     self = error == .status(.permissionDenied) ? Self(.error, denial, hint: hint) : Self(error)
+  }
+}
+
+extension StoreClient {
+  func allReconcilers() async throws(CommandFailure) -> [ReconcilerState] {
+    do { return try await reconcilers() } catch {
+      throw CommandFailure(error, readingStateUnder: ReconcilerPrefixes.root)
+    }
   }
 }

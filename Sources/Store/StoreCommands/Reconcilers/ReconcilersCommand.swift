@@ -12,11 +12,11 @@ extension StoreCommand {
     try values.requireOperands(0, "reconcilers command does not accept arguments")
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
-    let list = try await session.withClient { (client) async throws(StoreError) in
-      ReconcilerList(
-        custom: try await client.reconcilers(), candidates: try await client.builtInCandidates(),
-        watchedPrefixes: session.console.builtInReconcilers())
-    }
+    let list = ReconcilerList(
+      custom: try await session.makeClient().allReconcilers(),
+      candidates: try await session.withClient { (client) async throws(StoreError) in
+        try await client.builtInCandidates()
+      }, watchedPrefixes: session.console.builtInReconcilers())
     session.console.write(Bytes(format == .json ? list.json : list.text(at: Machine.wallTime())))
   }
 }
@@ -75,12 +75,12 @@ private struct ReconcilerList {
       ]
     }
     let tables = [
-      (["BUILT-IN", "LEADER", "WATCHES"], builtInRows),
       (
         ["WRITES", "WATCHES", "STATE", "LEADER", "PENDING", "FAILING", "SKIPPED"],
         custom.map(Self.row)
       ),
       (["WRITES", "KEY", "DETAILS"], custom.flatMap { Self.details(of: $0, at: now) }),
+      (["BUILT-IN", "LEADER", "WATCHES"], builtInRows),
     ].filter { !$0.1.isEmpty }.map { header, rows in
       TextTable.plain.text([header] + rows.map { $0.map { Bytes($0).printable } })
     }
@@ -114,6 +114,7 @@ private struct ReconcilerList {
       let attempts = failure.attempts > 1 ? " \(failure.attempts) times" : ""
       rows.append([failure.key, "failed\(attempts): \(failure.error)"])
     }
+    for skip in state.report?.skips ?? [] { rows.append([skip.key, "skipped: \(skip.reason)"]) }
     return rows.map { [state.actual] + $0 }
   }
 }
