@@ -57,7 +57,7 @@ public enum StoredObjectCheck {
 }
 
 extension ClusterView {
-  /// Returns the UID by which an object's dependents refer to it, for an object that has lost its own.
+  /// Returns the UID by which an object's dependents refer to it.
   func uidInDependents(of key: ObjectKey) -> String? {
     let owners = [Kind.replicaSet, .job, .pod].lazy.flatMap { objects($0, in: key.namespace) }
       .compactMap(\.meta.controller)

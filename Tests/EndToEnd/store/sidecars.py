@@ -384,7 +384,8 @@ class Sidecars(unittest.TestCase):
             self.assertIn(message, refused.stderr)
         self.assertEqual(user.entries("/registry/deployments/") | user.entries("/registry/services/"), before)
         job = {"spec": {"template": {"spec": spec["template"]["spec"] | {"restartPolicy": "Never"}}}}
-        user.store("put", "/registry/jobs/default/once", json.dumps(job))
+        for _ in range(2):
+            user.store("put", "/registry/jobs/default/once", json.dumps(job))
         until(lambda: user.entries("/registry/pods/default/once-"), "the Job's pod")
 
     def test_a_damaged_object_keeps_its_pods_and_is_reported_until_it_is_repaired(self):
@@ -404,6 +405,20 @@ class Sidecars(unittest.TestCase):
             until(lambda: not self.findings(), "a healthy status")
             self.assertEqual(pods(), running)
 
+    def test_a_service_with_the_address_of_another_is_reported_until_its_value_is_restored(self):
+        user, service = self.user, json.dumps({"spec": {"ports": [{"port": 80}]}})
+        user.start("controller-manager", "--only", "network")
+        keys = [f"/registry/services/default/{name}" for name in "ab"]
+        for key in keys:
+            user.store("put", key, service)
+        records = until(lambda: len(found := user.entries("/network/services/")) == 2 and found, "the records")
+        older, holder = (json.loads(user.get(key)) for key in keys)
+        user.put(keys[0], older | {"spec": holder["spec"]})
+        self.await_finding(f"{keys[0]} is ignored: the cluster IP .* belongs to the Service default/b")
+        self.assertIn("cannot be updated", user.store("put", "--wait", keys[0], service, check=False).stderr)
+        user.store("put", keys[0], json.dumps(older))
+        until(lambda: user.entries("/network/services/") == records and not self.findings(), "the repair")
+
     def test_status_reports_a_custom_reconciler_that_fails_or_is_dead(self):
         user = self.user
         user.start("controller-manager", "--only", "deployment")
@@ -417,7 +432,7 @@ class Sidecars(unittest.TestCase):
                                 re.MULTILINE), "the built-in reconciler")
         reconciler.kill()
         self.await_finding("ReconcilerDown: the reconciler of /a/ is not running")
-        user.run("sh", "-c", re.search(r"run '(keelson store del .*)'$", self.findings()[0])[1])
+        user.run("sh", "-c", re.search(r"run: (keelson store del .*)$", self.findings()[0])[1])
         self.assertEqual(self.findings(), [])
 
     def test_binary_records_are_decoded_only_for_people(self):

@@ -24,8 +24,8 @@ public enum Validation {
     return validator.errors + (kind.custom?.errors(inNew: object) ?? [])
   }
 
-  /// Validates the content of an object that is already stored. Rules that only restrict new objects
-  /// or new values do not apply.
+  /// Validates the content of an object that is already stored. Rules that only restrict new
+  /// objects or new values do not apply.
   public static func errors(inStored object: JSONObject, _ rules: KindRules) -> [FieldError] {
     var validator = Validator()
     (validator.old, validator.isCreatedFromTemplate) = (object, true)

@@ -69,8 +69,8 @@ extension ClusterView {
     return groups.flatMap { members(of: $0) }.filter { $0.allocationKeys.contains(allocation) }
   }
 
-  /// Returns why a Service must not get its rules: another one has its address or node port. That is
-  /// the holder of the allocation, or else the oldest Service that names it.
+  /// Returns why a Service must not get its rules: another one has its address or node port. That
+  /// is the holder of the allocation, or else the oldest Service that names it.
   public func allocationConflict(of service: StoredObject) -> String? {
     for key in service.allocationKeys {
       guard case .allocation(let pool, let name) = key,

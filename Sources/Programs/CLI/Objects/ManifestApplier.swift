@@ -50,21 +50,44 @@ struct ManifestApplier {
     }
     let key = ObjectKey(manifest.served, namespace: manifest.namespace, name: manifest.name)
     for attempt in 1...Self.attemptsMax {
-      var json = manifest.json
       let current = try await client.object(key)
-      json.editMember("metadata") {
-        $0["resourceVersion"] = current?.json["metadata"]?["resourceVersion"]
-      }
+      let json = current.map { Self.assignedFields(of: $0).merging(.object(manifest.json)) }
       let path =
         try current == nil ? ObjectClient.path(key.kind, in: key.namespace) : ObjectClient.path(key)
       do {
         let response = try await client.send(
-          current == nil ? "POST" : "PUT", path + "?fieldValidation=Strict", .object(json))
+          current == nil ? "POST" : "PUT", path + "?fieldValidation=Strict",
+          json ?? .object(manifest.json))
         for warning in response.warnings { printError("Warning: \(warning)") }
         return
       } catch let rejection as WriteRejection
         where rejection.code == 409 && attempt < Self.attemptsMax
       {}
+    }
+  }
+
+  /// Returns the fields that the cluster has set, and that a replacement must not omit.
+  private static func assignedFields(of current: StoredObject) -> JSONValue {
+    func subset(_ value: JSONValue, _ isKept: (String) -> Bool) -> JSONValue {
+      .object(JSONObject((value.object?.members ?? []).filter { isKept($0.name) }))
+    }
+    let json = JSONValue.object(current.json)
+    let version: JSONValue = ["metadata": subset(json.at("metadata")) { $0 == "resourceVersion" }]
+    switch current.objectKey?.kind {
+    case .job? where json.at("spec", "manualSelector") != true:
+      let labels = subset(json.at("spec", "template", "metadata", "labels")) {
+        $0.hasSuffix(bytes: "controller-uid") || $0.hasSuffix(bytes: "job-name")
+      }
+      return version.merging([
+        "spec": [
+          "selector": json.at("spec", "selector"), "template": ["metadata": ["labels": labels]],
+        ]
+      ])
+    case .persistentVolumeClaim?:
+      return version.merging([
+        "spec": subset(json.at("spec")) { $0 == "volumeName" || $0 == "storageClassName" }
+      ])
+    default: return version
     }
   }
 

@@ -9,6 +9,7 @@ import Linux
 import Objects
 import ReconcilerKit
 import Registry
+import Schemas
 import StoreClient
 import StoreCommands
 
@@ -23,24 +24,26 @@ struct ObjectPut {
 
   private static let hint = "Nothing was written. To store the bytes unchecked, pass --raw."
 
+  private static func invalid(_ message: String) -> CommandFailure {
+    CommandFailure(.invalidInput, message, hint: hint)
+  }
+
   init(_ request: PutRequest, client: StoreClient, loop: EventLoop) throws(CommandFailure) {
-    func invalid(_ message: String) -> CommandFailure {
-      CommandFailure(.invalidInput, message, hint: Self.hint)
-    }
     guard request.lease == 0, !request.ignoreLease, !request.ignoreValue else {
-      throw invalid("--lease, --ignore-lease and --ignore-value do not work for Kubernetes objects")
+      throw Self.invalid(
+        "--lease, --ignore-lease and --ignore-value do not work for Kubernetes objects")
     }
     guard case .object(let key)? = StoreKey(request.key) else {
-      throw invalid("the key does not name a Kubernetes object; see 'keelson help keys'")
+      throw Self.invalid("the key does not name a Kubernetes object; see 'keelson help keys'")
     }
     let value: JSONValue
     do { value = try JSONValue(parsing: request.value) } catch {
-      throw invalid("the value is not JSON (\(error)); for YAML, use 'keelson apply'")
+      throw Self.invalid("the value is not JSON (\(error)); for YAML, use 'keelson apply'")
     }
-    guard let object = value.object else { throw invalid("the value is not a JSON object") }
+    guard let object = value.object else { throw Self.invalid("the value is not a JSON object") }
     for (field, expected) in [("name", key.name), ("namespace", key.namespace)]
     where object["metadata"]?[field] ?? .string(expected) != .string(expected) {
-      throw invalid("metadata.\(field) must be \"\(expected)\", as in the key")
+      throw Self.invalid("metadata.\(field) must be \"\(expected)\", as in the key")
     }
     (self.request, self.key, self.object) = (request, key, object)
     (store, self.loop) = (DirectObjectClient(client: client), loop)
@@ -54,7 +57,9 @@ struct ObjectPut {
       (everything.limit, everything.keysOnly) = (1, true)
       _ = try await store.client.range(everything)
       let previous = try await store.client.get(request.key)
-      if let previous, isRestoration(of: previous) { return try await store.client.put(request) }
+      if let previous, try await isRestoration(of: previous) {
+        return try await store.client.put(request)
+      }
       return try await ObjectCommand.withInProcessServer(for: store, loop: loop) { api in
         let client = ObjectClient(api: api, namespace: key.namespace, store: store, directory: nil)
         let served = try await write(with: client)
@@ -84,14 +89,23 @@ struct ObjectPut {
 
   /// Whether a complete object replaces a damaged one. The API could not do that, because it would
   /// compare immutable fields with the damaged value.
-  private func isRestoration(of previous: KeyValue) -> Bool {
-    func isComplete(_ value: Bytes) -> Bool {
-      guard
-        let stored = try? DirectObjectClient.decodeObject(KeyValue(key: request.key, value: value))
-      else { return false }
-      return StoredObjectCheck.problem(in: stored.json, at: key) == nil
+  private func isRestoration(of previous: KeyValue) async throws -> Bool {
+    let allocations = try await store.readView(
+      of: [], below: key.kind == .service ? [KeyCollection.allocations.prefix] : [])
+    func decode(_ value: Bytes) -> StoredObject? {
+      try? DirectObjectClient.decodeObject(KeyValue(key: request.key, value: value))
     }
-    return !isComplete(previous.value) && isComplete(request.value) && !object.metadata.uid.isEmpty
+    func isComplete(_ stored: StoredObject?) -> Bool {
+      guard let stored else { return false }
+      return StoredObjectCheck.problem(in: stored.json, at: key) == nil
+        && allocations.allocationConflict(of: stored) == nil
+    }
+    let (old, new) = (decode(previous.value), decode(request.value))
+    if !isComplete(old), isComplete(new), !object.metadata.uid.isEmpty { return true }
+    guard let conflict = old.flatMap(allocations.allocationConflict) else { return false }
+    throw CommandFailure(
+      .error, "the stored Service cannot be updated, because \(conflict)",
+      hint: "Put its earlier value, or delete it first.")
   }
 
   /// Returns the key of the object in the version that the API serves.
@@ -101,16 +115,24 @@ struct ObjectPut {
       (meta["name"], meta["uid"]) = (.string(key.name), nil)
       if !key.namespace.isEmpty { meta["namespace"] = .string(key.namespace) }
     }
-    var reader = ManifestReader(types: try await client.customResourceDefinitions().types)
-    if !key.kind.isCustom {
-      json["apiVersion"] = json["apiVersion"] ?? .string(key.kind.apiVersion)
-      json["kind"] = json["kind"] ?? .string(key.kind.name)
+    let types = try await client.customResourceDefinitions().types
+    guard
+      let kind = key.kind.isCustom
+        ? types.customKinds.first(where: { $0.directory == key.kind.directory }) : key.kind
+    else { throw Self.invalid("no CustomResourceDefinition has the kind of this key") }
+    json["apiVersion"] = json["apiVersion"] ?? .string(kind.apiVersion)
+    json["kind"] = json["kind"] ?? .string(kind.name)
+    var reader = ManifestReader(types: types)
+    reader.readManifests(json.bytes, file: "the value")
+    guard reader.problems.isEmpty else {
+      throw Self.invalid(reader.problems.map(\.description).joined(separator: "\n"))
     }
-    reader.readManifests(json.bytes, file: request.key.text)
-    try ManifestFiles.throwIfAnyProblems(reader.problems)
     guard let manifest = reader.manifests.first, StoreKey.object(manifest.key).bytes == request.key
     else {
-      throw CommandFailure(.invalidInput, "the kind does not match the key", hint: Self.hint)
+      let expected = reader.manifests.first.map {
+        ", which must be \(StoreKey.object($0.key).bytes.text)"
+      }
+      throw Self.invalid("the object does not match the key" + (expected ?? ""))
     }
     try await ManifestApplier(client: client, mode: .clientSide, fieldManager: nil).replace(
       manifest)
