@@ -10,7 +10,9 @@ public struct ObjectHealthQuery: Sendable {
   private var health: ClusterHealth?
 
   /// The kinds of object that a finding can affect.
-  public static let kinds: [Kind] = [.node, .pod, .service, .ingress, .persistentVolumeClaim]
+  public static let kinds: [Kind] = [
+    .node, .pod, .service, .ingress, .persistentVolumeClaim, .deployment,
+  ]
 
   /// Without a cluster in `directory`, there are no findings.
   public init(directory: String?, loop: EventLoop) async {

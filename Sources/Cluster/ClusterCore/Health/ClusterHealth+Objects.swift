@@ -20,6 +20,10 @@ extension ClusterHealth {
       let affectsTraffic = [.podNetworkDown, .servicesDown, .clusterDNSDown].contains(finding.id)
       switch kind {
       case _ where subjects.contains(finding.subject): return true
+      case "deployment":
+        // A ReplicaSet's name is that of its Deployment and a hash.
+        let set = OperationalProblem.objectSubject("replicaset", namespace: namespace, name: name)
+        return finding.subject.split(atLast: "-")?.before == set[...]
       case "node":
         return isFindingOnNode(name, finding)
           && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank

@@ -31,8 +31,8 @@ extension ClusterHealth {
           .reconcilerDown, subject: state.actual,
           "\(name) is not running, so changes under \(state.keys?.desired.text ?? "its prefix") "
             + "are not applied",
-          fix: "start it again\nif you no longer need it, run 'keelson store del --prefix "
-            + "\(state.statePrefix.shellWord)'")
+          fix: "start it again\nif you no longer need it, run: keelson store del --prefix "
+            + state.statePrefix.shellWord)
       } else if let summary = state.failureSummary {
         add(
           .reconcilerFailing, subject: state.actual, "\(name) \(summary)",

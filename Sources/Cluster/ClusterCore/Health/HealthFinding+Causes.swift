@@ -56,8 +56,9 @@ extension HealthFinding {
       return effect.id == .noQuorum || isSameHost && effect.id == .storeUnreachable
     case .noQuorum: return isProcess || effect.id == .apiAddressDown
     case .corruptAlarm: return isProcess
-    // A host cannot save its backup status while the store rejects writes.
-    case .noSpaceAlarm: return effect.id == .storeAlmostFull || effect.id == .backupTooOld
+    // A host cannot save its backup status, and a reconciler cannot start, while the store rejects writes.
+    case .noSpaceAlarm:
+      return [.storeAlmostFull, .backupTooOld, .reconcilerDown].contains(effect.id)
     case .storeUnreachable: return isSameHost && isProcess && subject.isEmpty && effect.id != id
     case .apiServerDown: return effect.id == .apiAddressDown || effect.id == .servicesDown
     case .proxyDown: return isSameHost && isTraffic
