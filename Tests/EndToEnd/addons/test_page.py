@@ -236,7 +236,7 @@ class Shop(page_rig.BrowserCase):
         odd["status"] = {"phase": "Failed", "reason": MARKUP}
         del odd["metadata"]["resourceVersion"]
         key = f"/registry/pods/{self.namespace}/odd"
-        self.cluster.keelson("store", "put", key, json.dumps(odd))
+        self.cluster.keelson("store", "put", "--raw", key, json.dumps(odd))
         subject = {"kind": "Pod", "namespace": self.namespace, "uid": odd["metadata"]["uid"]}
         self.create({"apiVersion": "v1", "kind": "Event", "metadata": {"name": "odd"},
                      "involvedObject": subject, "type": "Warning", "message": MARKUP})

@@ -223,7 +223,7 @@ class Rehearsal(Case):
     def test_the_schedule_reports_a_backup_that_cannot_be_read(self):
         host, = self.machines("m1")
         key = "/registry/configmaps/default/broken"
-        host.run(f"keelson up --members 1; keelson store put {key} '{{'")
+        host.run(f"keelson up --members 1; keelson store put --raw {key} '{{'")
         self.assertIn("the rehearsal failed", host.fails("keelson backups run"))
         self.assertIn("BackupRehearsalFailed", findings(host))
         self.assertRegex(host.run(f"keelson store del {key}; keelson backups run; keelson status"), "Rehearsal: +passed")

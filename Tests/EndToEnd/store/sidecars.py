@@ -404,6 +404,21 @@ class Sidecars(unittest.TestCase):
             user.keelson(*repair, input=manifest)
             until(lambda: not self.findings(), "a healthy status")
             self.assertEqual(pods(), running)
+        ((key, value),) = user.entries("/registry/replicasets/").items()
+        user.put(key, json.loads(value) | {"spec": {}})
+        until(lambda: f"{key} is ignored" in user.keelson("why", "deploy/web").stdout, "the damaged ReplicaSet")
+
+    def test_the_key_supplies_the_kind_of_a_custom_resource(self):
+        user, key = self.user, "/registry/example.com/widgets/default/w"
+        user.start("controller-manager")
+        schema = {"type": "object", "properties": {"size": {"type": "integer"}}}
+        user.store("put", "--wait", "/registry/customresourcedefinitions/widgets.example.com", json.dumps({"spec": {
+            "group": "example.com", "scope": "Namespaced", "names": {"plural": "widgets", "kind": "Widget"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}))
+        for size in 1, 2:
+            user.store("put", key, json.dumps({"size": size}))
+        self.assertIn("integer", user.store("put", key, '{"size": "large"}', check=False).stderr)
+        self.assertEqual([json.loads(user.get(key))[name] for name in ("kind", "size")], ["Widget", 2])
 
     def test_a_service_with_the_address_of_another_is_reported_until_its_value_is_restored(self):
         user, service = self.user, json.dumps({"spec": {"ports": [{"port": 80}]}})

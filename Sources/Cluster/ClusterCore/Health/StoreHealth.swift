@@ -105,7 +105,7 @@ public struct StoreHealth: Sendable {
       "alarm NOSPACE: the store uses \(member.quotaUsageText); objects cannot be created or changed",
       fix: isBelowThreshold
         ? "the alarm clears by itself once the largest request fits; to clear it now, run "
-          + "'keelson store alarm disarm'\nif it stays, " + noSpaceAdvice(member)
+          + "'keelson store alarm disarm'"
         : noSpaceAdvice(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"
     )
   }
