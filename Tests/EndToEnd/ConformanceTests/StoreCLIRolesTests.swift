@@ -77,7 +77,7 @@ extension Conformance {
         let root = try fixture.keelson(as: "root")
         let node = try fixture.keelson(as: "n1")
         let secret = "/registry/secrets/ns/db"
-        #expect(try await root.run(["put", secret, "s1"]).status == 0)
+        #expect(try await root.run(["put", "--raw", secret, "s1"]).status == 0)
         #expect(
           try await root.run(["put", "/nodes/n1/grants\(secret)", "-w", "json"]).status == 128)
         #expect(try await root.run(["put", "/nodes/n1/grants\(secret)", ""]).status == 0)
@@ -90,7 +90,7 @@ extension Conformance {
         #expect(try await root.run(["del", "/nodes/n1/grants\(secret)"]).output == "1\n")
         #expect(try await watch.waitForExit(within: .seconds(10)) == .exited(code: 5))
         #expect(try watch.errors().contains("permission denied"))
-        #expect(try await root.run(["put", secret, "s2"]).status == 0)
+        #expect(try await root.run(["put", "--raw", secret, "s2"]).status == 0)
         #expect(try await node.run(["get", secret]).status == 1)
         #expect(!(try watch.output().contains("s2")))
       }

@@ -56,7 +56,7 @@ extension HealthFinding {
       return effect.id == .noQuorum || isSameHost && effect.id == .storeUnreachable
     case .noQuorum: return isProcess || effect.id == .apiAddressDown
     case .corruptAlarm: return isProcess
-    // A host cannot save its backup status, and a reconciler cannot start, while the store rejects writes.
+    // A backup status cannot be saved and a reconciler cannot start while the store is full.
     case .noSpaceAlarm:
       return [.storeAlmostFull, .backupTooOld, .reconcilerDown].contains(effect.id)
     case .storeUnreachable: return isSameHost && isProcess && subject.isEmpty && effect.id != id
