@@ -144,7 +144,7 @@ public struct HostUpgrade: Sendable {
 
   /// Fails unless every member is serving, because restarting another one could lose quorum.
   var requireAllMembersServing: HostStep {
-    .forEach(isForced ? [] : plan.endpoints) { endpoint in
+    let checks = HostStep.forEach(isForced ? [] : plan.endpoints) { endpoint in
       HostStep.withStore(of: plan, at: [endpoint], .store(.readRecords)).recovering {
         throw CommandError(
           "the store member at \(endpoint) is not serving requests (\($0)); "
@@ -152,6 +152,7 @@ public struct HostUpgrade: Sendable {
           advice: "start or remove that member first, or use --force to continue anyway")
       }
     }
+    return .decide { .when(!$0.bug.is(.upgradeSkipsMemberCheck), checks) }
   }
 
   /// Fails if this binary cannot read the store's data or the API server's configuration files, or
@@ -234,9 +235,7 @@ public struct HostUpgrade: Sendable {
 
   /// Replaces a process if it differs from its row.
   private func replace(_ row: ProcessTable.Row) -> HostStep {
-    let checkMembers = HostStep.decide {
-      .when(isMember(row.name) && !$0.bug.is(.upgradeSkipsMemberCheck), requireAllMembersServing)
-    }
+    let checkMembers = HostStep.when(isMember(row.name), requireAllMembersServing)
     let replace = HostProcesses.inspect([row]).then { host in
       guard let old = outdatedProcess(row, host) else {
         // An earlier upgrade may have stopped because this process did not become ready.
